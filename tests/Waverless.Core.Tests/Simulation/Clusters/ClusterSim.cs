@@ -59,6 +59,12 @@ internal sealed class ClusterSim : IFaultTarget
 
     public List<TestApp> Apps { get; } = [];
 
+    /// <summary>
+    /// Returns the .NET functions of a node, which run in the same runtime as in a host. Null if there
+    /// are none.
+    /// </summary>
+    public Func<ClusterSimNode, ManagedFunctions>? Functions { get; set; }
+
     /// <summary>Whether apps can be deployed while the cluster is running.</summary>
     public bool Depots { get; set; }
 
@@ -103,7 +109,7 @@ internal sealed class ClusterSim : IFaultTarget
     public IEnumerable<ClusterNode> Workers =>
         _file.Where(node => node.Roles.HasFlag(NodeRoles.Worker));
 
-    /// <summary>Returns the clock skew of a node.</summary>
+    /// <summary>Returns the current clock skew of a node.</summary>
     public Func<uint, TimeSpan> SkewOf { get; set; } = static _ => TimeSpan.Zero;
 
     /// <summary>Violated invariants that functions have detected.</summary>

@@ -17,6 +17,7 @@ internal sealed class ClusterSimNode
 {
     private readonly ClusterSim _sim;
     private readonly ScriptedRuntime _runtime = new();
+    private readonly ManagedFunctions? _functions;
 
     public ClusterSimNode(ClusterSim sim, uint id, MemoryDisk disk)
     {
@@ -38,13 +39,15 @@ internal sealed class ClusterSimNode
             _runtime.Traits = _runtime.Traits with { IsContained = sim.Database.StartsEarly };
         }
 
+        _functions = sim.Functions?.Invoke(this);
+        var time = new SkewedClock(sim.Loop.Clock, () => sim.SkewOf(id));
         Node = new Node(
             new NodeParts
             {
                 Engine = Engine,
-                Runtimes = [_runtime],
+                Runtimes = _functions is null ? [_runtime] : [_runtime, _functions.Runtime(time)],
                 Threads = new SimThreads(Scheduler),
-                Time = new SkewedClock(sim.Loop.Clock, sim.SkewOf(id)),
+                Time = time,
                 Scheduler = Scheduler,
                 Random = new Random(sim.Loop.Random.Next()),
                 Meters = Meters,
@@ -99,7 +102,10 @@ internal sealed class ClusterSimNode
 
     private Task BootAsync() =>
         Scheduler.Start(() =>
-            Node.StartAsync(_sim.Apps.Select(_runtime.Version), CancellationToken.None)
+            Node.StartAsync(
+                _sim.Apps.Select(_runtime.Version).Concat(_functions?.Versions ?? []),
+                CancellationToken.None
+            )
         );
 
     public IKvStore Store(string app) => Node.Store(app);

@@ -7,12 +7,14 @@ internal sealed class FaultPlan
 
     private readonly List<PlannedFault> _faults = [];
 
-    public FaultPlan(int seed)
+    /// <param name="seed">Determines the faults.</param>
+    /// <param name="nodes">Number of nodes. Null for a random number.</param>
+    public FaultPlan(int seed, int? nodes = null)
     {
         var random = new Random(seed * 31 + 7);
 
         // Mostly small clusters, in which each fault has large effects.
-        Nodes = random.Next(20) == 0 ? random.Next(8, 15) : random.Next(3, 8);
+        Nodes = nodes ?? (random.Next(20) == 0 ? random.Next(8, 15) : random.Next(3, 8));
         Lasts = 20;
         var count = random.Next(1, 7);
         for (var i = 0; i < count; i++)

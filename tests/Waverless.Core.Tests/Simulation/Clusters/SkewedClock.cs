@@ -1,7 +1,7 @@
 namespace Waverless.Simulation.Clusters;
 
-/// <summary>A clock with a constant offset.</summary>
-internal sealed class SkewedClock(SimClock clock, TimeSpan skew) : TimeProvider
+/// <summary>A clock with an offset that can change.</summary>
+internal sealed class SkewedClock(SimClock clock, Func<TimeSpan> skew) : TimeProvider
 {
     public override long TimestampFrequency => clock.TimestampFrequency;
 
@@ -9,7 +9,7 @@ internal sealed class SkewedClock(SimClock clock, TimeSpan skew) : TimeProvider
 
     public override long GetTimestamp() => clock.GetTimestamp();
 
-    public override DateTimeOffset GetUtcNow() => clock.GetUtcNow() + skew;
+    public override DateTimeOffset GetUtcNow() => clock.GetUtcNow() + skew();
 
     public override ITimer CreateTimer(
         TimerCallback callback,

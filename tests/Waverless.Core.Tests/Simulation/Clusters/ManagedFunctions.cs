@@ -1,0 +1,46 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Apps;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Simulation.Clusters;
+
+/// <summary>The .NET functions of a simulated node.</summary>
+/// <param name="functions">The functions.</param>
+/// <param name="partitionsOf">
+/// Returns the number of partitions of an app. The first placeholder of a key selects the partition.
+/// </param>
+internal sealed class ManagedFunctions(
+    IReadOnlyList<FunctionRegistration> functions,
+    Func<string, int> partitionsOf
+)
+{
+    public IEnumerable<AppVersion> Versions =>
+        ManagedApps
+            .ToPackages(functions)
+            .Select(package => new AppVersion(AppPackage.Create(Spread(package.Manifest)), null));
+
+    public IFunctionRuntime Runtime(TimeProvider time) =>
+        new ManagedRuntime(
+            functions,
+            new ServiceCollection().BuildServiceProvider(),
+            time,
+            NullLogger<ManagedRuntime>.Instance
+        );
+
+    private AppManifest Spread(AppManifest app) =>
+        partitionsOf(app.Name) == 1
+            ? app
+            : app with
+            {
+                Partitions = partitionsOf(app.Name),
+                Functions = [.. app.Functions.Select(Spread)],
+            };
+
+    private static FunctionManifest Spread(FunctionManifest function) =>
+        function with
+        {
+            Kvs = [.. function.Kvs.Select(grant => grant with { PartitionPlaceholder = 0 })],
+        };
+}
