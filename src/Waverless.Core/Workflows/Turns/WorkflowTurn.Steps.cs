@@ -264,9 +264,10 @@ internal sealed partial class WorkflowTurn
 
         if (item.DueMs != 0 && !_run.IsOver && _run.Open.Any(step => step.Number == item.Step))
         {
+            // The time of the item is in the future if the clock was set back.
             SendSelf(
                 new WorkflowInput(WorkflowInputKind.Timer, item.Step),
-                TimeSpan.FromMilliseconds(Math.Max(1, item.DueMs - NowMs))
+                TimeSpan.FromMilliseconds(Math.Max(1, item.DueMs - Math.Max(NowMs, item.TimeMs)))
             );
         }
     }

@@ -168,8 +168,14 @@ internal sealed partial class WorkflowTurn(
         return await CommitAsync();
     }
 
+    /// <summary>
+    /// Returns whether the message has covered only a part of a long pause. The message of a shorter pause
+    /// is on time, also if the clock was set back.
+    /// </summary>
     private bool IsEarly(HistoryItem step) =>
-        input.Kind == WorkflowInputKind.Timer && step.DueMs > NowMs + EarlyMsMax;
+        input.Kind == WorkflowInputKind.Timer
+        && step.DueMs - step.TimeMs > MessageLimits.DelayMax.TotalMilliseconds
+        && step.DueMs > NowMs + EarlyMsMax;
 
     /// <summary>Adds the state in which the workflow is now.</summary>
     private void Conclude(bool isPaused)
