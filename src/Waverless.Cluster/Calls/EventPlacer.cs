@@ -197,6 +197,6 @@ internal sealed class EventPlacer(
     }
 
     private static bool IsBusy(DeployedFunction function) =>
-        !function.UsesTransaction
+        function is { UsesTransaction: false, Manifest.IsWorkflow: false }
         && (function.Gate.Active >= CallLimits.BusyAt || function.Gate.Waiting > 0);
 }

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Logs;
 
 namespace Waverless.Invocations;
 
@@ -20,13 +21,14 @@ internal interface IWorkflowHost
     /// <summary>Creates ids.</summary>
     JobRecords Records { get; }
 
-    /// <summary>
-    /// Reads records of the system area in the partition of the invocation, in the order of their keys.
-    /// </summary>
-    /// <param name="prefix">First bytes of the keys.</param>
-    /// <param name="ct">Cancels the operation.</param>
-    /// <exception cref="InvocationRefusedException">The store failed.</exception>
-    ValueTask<IReadOnlyList<KvEntry>> ReadRecordsAsync(byte[] prefix, CancellationToken ct);
+    /// <summary>The store.</summary>
+    IStorageEngine Engine { get; }
+
+    /// <summary>Revision of the commit that contains the event of the invocation.</summary>
+    ulong EventRevision { get; }
+
+    /// <summary>Converts a failure of the store to the error of the invocation.</summary>
+    InvocationRefusedException Refusal(StorageException failure);
 
     /// <summary>Throws if the function may not commit a batch.</summary>
     /// <exception cref="InvocationRefusedException">The batch is not allowed.</exception>
@@ -35,6 +37,8 @@ internal interface IWorkflowHost
     /// <summary>
     /// Commits a batch immediately, although the function is atomic. Its event remains to be completed.
     /// </summary>
+    /// <param name="batch">Writes and messages.</param>
+    /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
     /// <exception cref="InvocationRefusedException">The batch was not committed.</exception>
-    ValueTask CheckpointAsync(KvBatch batch);
+    ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction);
 }

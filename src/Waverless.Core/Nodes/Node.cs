@@ -161,7 +161,7 @@ internal sealed partial class Node : IAsyncDisposable
         };
         transactions.Observe(Locks, Runner.Turns);
         Jobs = new NodeJobs(_commits, jobs, Readiness);
-        Workflows = new NodeWorkflows(_commits, _tasks, Readiness);
+        Workflows = new NodeWorkflows(_commits, jobs, Readiness);
         Detached = new DetachedCalls(_commits, Jobs.Queue, Readiness);
         Past = new KeyHistory(local);
 

@@ -10,11 +10,8 @@ using Waverless.Kv.Messages;
 namespace Waverless.Workflows;
 
 /// <summary>The workflows of the node's cluster.</summary>
-internal sealed class NodeWorkflows(
-    CommitPipeline commits,
-    BackgroundTasks tasks,
-    NodeReadiness ready
-) : IWorkflows
+internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
+    : IWorkflows
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
@@ -64,8 +61,8 @@ internal sealed class NodeWorkflows(
         var address = AddressOf(function);
         await ready.Use().OrCancelledAsync(ct);
         var key = WorkflowRecords.KeyOf(address.Function, id);
-        var found = await ReadAsync(HomeOf(address, id), key, ct);
-        return found is [var entry] ? WorkflowJson.Read(address, id, entry.Value) : null;
+        var stored = await ReaderOf(address, id).ReadRecordAsync(key, ct);
+        return stored is { } json ? WorkflowJson.Read(address, id, json) : null;
     }
 
     public async ValueTask<Workflow?> WaitAsync(
@@ -74,15 +71,32 @@ internal sealed class NodeWorkflows(
         CancellationToken ct = default
     )
     {
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        var address = AddressOf(function);
+        await ready.Use().OrCancelledAsync(ct);
+        var signal = WorkflowInput.SignalOf(address.Function, id, HomeOf(address, id));
+        try
         {
-            var workflow = await FindAsync(function, id, ct);
-            if (workflow is null or { HasEnded: true })
+            for (
+                var pause = FirstPause;
+                ;
+                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause
+            )
             {
-                return workflow;
-            }
+                // Only the node that runs the workflow reports its progress, so the status is also polled.
+                var changed = runs.WhenChanged(signal);
+                var workflow = await FindAsync(function, id, ct);
+                if (workflow is null or { HasEnded: true })
+                {
+                    return workflow;
+                }
 
-            await tasks.DelayAsync(pause).OrCancelledAsync(ct);
+                await Task.WhenAny(changed, runs.Tasks.DelayAsync(pause)).OrCancelledAsync(ct);
+            }
+        }
+        finally
+        {
+            // Removes the signal. Other callers that wait for it read the status and wait again.
+            runs.Changed(signal);
         }
     }
 
@@ -99,8 +113,8 @@ internal sealed class NodeWorkflows(
 
         var address = AddressOf(function);
         var records = new WorkflowRecords(address.Function, id);
-        await records.LoadAsync(prefix => ReadAsync(HomeOf(address, id), prefix, ct));
-        return WorkflowStep.Of(records.History.Concat(records.Waiting));
+        var history = await records.LoadAsync(ReaderOf(address, id), ct);
+        return WorkflowStep.Of(history.Concat(records.Waiting));
     }
 
     public async ValueTask<WorkflowPage> ListAsync(
@@ -154,7 +168,7 @@ internal sealed class NodeWorkflows(
         }
 
         var steps = await ReadHistoryAsync(function, id, ct);
-        if (steps is null || (number != 0 && steps.All(known => known.Number != number)))
+        if (steps is null or [] || (number != 0 && steps.All(known => known.Number != number)))
         {
             return false;
         }
@@ -174,7 +188,7 @@ internal sealed class NodeWorkflows(
         var key = WorkflowRecords.KeyOf(message.Target.Function, id);
         while (true)
         {
-            var found = await ReadAsync(HomeOf(message.Target, id), key, ct);
+            var found = await ReaderOf(message.Target, id).ReadRecordsAsync(key, ct);
             if (
                 found is not [var entry]
                 || WorkflowJson.Read(message.Target, id, entry.Value) is not { } workflow
@@ -241,26 +255,8 @@ internal sealed class NodeWorkflows(
             ? new PartitionId(function.App, app.Partitions.PartitionOfValue(id))
             : new PartitionId(function.App, 0);
 
-    private async ValueTask<IReadOnlyList<KvEntry>> ReadAsync(
-        PartitionId home,
-        byte[] prefix,
-        CancellationToken ct
-    )
-    {
-        var range = KvRange.Prefix(new KvKey(prefix));
-        var found = new List<KvEntry>();
-        while (true)
-        {
-            var page = await commits.Engine.ScanAsync(home, range, ReadOptions.System, ct);
-            found.AddRange(page.Entries);
-            if (page.Next is not { } next)
-            {
-                return found;
-            }
-
-            range = range.ContinueAt(next);
-        }
-    }
+    private RecordReader ReaderOf(FunctionAddress function, string id) =>
+        new(commits.Engine, HomeOf(function, id));
 
     private static FunctionAddress AddressOf(string function) =>
         FunctionAddress.TryParse(function, out var address)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
@@ -27,23 +28,24 @@ internal delegate Task<InvocationResult> WorkflowCode(
 /// </remarks>
 public sealed partial class WorkflowContext
 {
-    private readonly WorkflowTurn _turn;
+    private WorkflowTurn? _turn;
     private RepeatableRandom? _random;
     private int _guids;
 
-    internal WorkflowContext(WorkflowTurn turn) => _turn = turn;
+    internal WorkflowContext(FunctionAddress function, string id) =>
+        (Function, Id) = (function, id);
 
     /// <summary>Id of the workflow.</summary>
-    public string Id => _turn.Id;
+    public string Id { get; }
 
     /// <summary>Function that contains the workflow's code.</summary>
-    public FunctionAddress Function => _turn.Address;
+    public FunctionAddress Function { get; }
 
     /// <summary>
     /// Time of the last step or event that the workflow has received. Use it instead of
     /// <c>DateTimeOffset.UtcNow</c>.
     /// </summary>
-    public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_turn.Run.NowMs);
+    public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Turn.Run.NowMs);
 
     /// <summary>
     /// Random numbers that are the same whenever the code runs again. Not suitable for secrets.
@@ -51,10 +53,26 @@ public sealed partial class WorkflowContext
     public Random Random => _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")));
 
     /// <summary>Cancelled when the workflow is cancelled.</summary>
-    public CancellationToken CancellationToken => _turn.Run.Cancellation;
+    public CancellationToken CancellationToken => Turn.Run.Cancellation;
 
-    /// <summary>Services of the current run of the code, for use in steps.</summary>
-    public IServiceProvider Services => _turn.Services;
+    /// <summary>Services of the host. Each attempt of a step has a scope of its own.</summary>
+    /// <remarks>
+    /// With PostgreSQL, the database transaction that a step gets from these services is committed together
+    /// with the result of the step.
+    /// </remarks>
+    public IServiceProvider Services => Turn.Services;
+
+    /// <summary>The turn in which the code runs.</summary>
+    [AllowNull]
+    internal WorkflowTurn Turn
+    {
+        get =>
+            _turn
+            ?? throw new InvalidOperationException(
+                $"The context of the workflow '{Id}' was used while the workflow is waiting."
+            );
+        set => _turn = value;
+    }
 
     /// <summary>
     /// Returns a new id that is the same whenever the code runs again. Use it instead of
@@ -167,7 +185,7 @@ public sealed partial class WorkflowContext
     public Task Sleep(TimeSpan time)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
-        return _turn.Run.Begin(HistoryKind.Sleep, "", item => Until(item, time)).Ended;
+        return Turn.Run.Begin(HistoryKind.Sleep, "", item => Until(item, time)).Ended;
     }
 
     /// <summary>
@@ -178,23 +196,12 @@ public sealed partial class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <returns>Data of the event. Null after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null)
-    {
-        DemandName(name, nameof(name));
-        ArgumentOutOfRangeException.ThrowIfLessThan(
-            timeout ?? default,
-            TimeSpan.Zero,
-            nameof(timeout)
-        );
-        var step = _turn.Run.Begin(
-            HistoryKind.Wait,
-            name,
-            item => timeout is { } time ? Until(item, time) : item
-        );
-        return (await Here(step.Ended))?.Data;
-    }
+    public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
+        (await Here(BeginWait(name, timeout, refuse: null)))?.Data;
 
-    /// <summary>Waits for an event with JSON data.</summary>
+    /// <summary>
+    /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
+    /// </summary>
     /// <typeparam name="T">Type of the data.</typeparam>
     /// <param name="name">Name of the event.</param>
     /// <param name="type">JSON metadata of the data.</param>
@@ -205,10 +212,26 @@ public sealed partial class WorkflowContext
         string name,
         JsonTypeInfo<T> type,
         TimeSpan? timeout = null
-    ) =>
-        await Here(WaitForEvent(name, timeout)) is { IsEmpty: false } data
-            ? JsonSerializer.Deserialize(data.Span, type)
-            : default;
+    )
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        var received = default(T);
+        await Here(BeginWait(name, timeout, Receive));
+        return received;
+
+        string? Receive(ReadOnlyMemory<byte> data)
+        {
+            try
+            {
+                received = WorkflowFunction.Read(data, type);
+                return null;
+            }
+            catch (Exception malformed) when (malformed is not OutOfMemoryException)
+            {
+                return WorkflowLimits.Cut(malformed.Message);
+            }
+        }
+    }
 
     /// <summary>
     /// Adds writes and messages that are committed together with the workflow's progress. The function must
@@ -228,7 +251,7 @@ public sealed partial class WorkflowContext
             );
         }
 
-        _turn.Write(batch);
+        Turn.Write(batch);
     }
 
     /// <summary>
@@ -239,7 +262,7 @@ public sealed partial class WorkflowContext
     public void OnFailure(Func<Task> undo)
     {
         ArgumentNullException.ThrowIfNull(undo);
-        _turn.Run.Compensate(undo);
+        Turn.Run.Compensate(undo);
     }
 
     /// <summary>
@@ -250,7 +273,27 @@ public sealed partial class WorkflowContext
     public bool Changed(string change)
     {
         DemandName(change, nameof(change));
-        return _turn.Run.HasChanged(change);
+        return Turn.Run.HasChanged(change);
+    }
+
+    /// <summary>
+    /// Returns the version of the code with which the workflow began, so that the code can keep earlier
+    /// versions for running workflows. Call it before the first step.
+    /// </summary>
+    /// <param name="current">Version with which new workflows begin.</param>
+    /// <param name="oldest">
+    /// Oldest version that the code still contains. Workflows of versions that the code lacks get the state
+    /// <see cref="WorkflowState.NeedsAttention"/>.
+    /// </param>
+    /// <returns>The version. 1 if the workflow began before the code called this method.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// The oldest version is less than 1 or greater than the current one.
+    /// </exception>
+    public int Version(int current, int oldest = 1)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(oldest, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(oldest, current);
+        return Turn.Run.VersionOf(current, oldest);
     }
 
     /// <summary>
@@ -261,7 +304,7 @@ public sealed partial class WorkflowContext
     /// <param name="input">Input for the new start.</param>
     /// <param name="type">JSON metadata of the input.</param>
     public void ContinueAsNew<T>(T input, JsonTypeInfo<T> type) =>
-        _turn.Run.Next = JsonSerializer.SerializeToUtf8Bytes(input, type);
+        Turn.Run.Next = JsonSerializer.SerializeToUtf8Bytes(input, type);
 
     /// <summary>
     /// Continues where a task has ended, and not later. Code of the user that does the same with
@@ -276,7 +319,7 @@ public sealed partial class WorkflowContext
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
-        var ended = await Here(_turn.Call(function, payload.ToArray(), isJson).Ended);
+        var ended = await Here(Turn.Call(function, payload.ToArray(), isJson).Ended);
         var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
         return result.HttpStatus < 400
             ? result
@@ -287,15 +330,36 @@ public sealed partial class WorkflowContext
             );
     }
 
+    private Task<HistoryItem?> BeginWait(
+        string name,
+        TimeSpan? timeout,
+        Func<ReadOnlyMemory<byte>, string?>? refuse
+    )
+    {
+        DemandName(name, nameof(name));
+        ArgumentOutOfRangeException.ThrowIfLessThan(
+            timeout ?? default,
+            TimeSpan.Zero,
+            nameof(timeout)
+        );
+        return Turn
+            .Run.Begin(
+                HistoryKind.Wait,
+                name,
+                item => timeout is { } time ? Until(item, time) : item,
+                item => new OpenStep(item) { Refuse = refuse }
+            )
+            .Ended;
+    }
+
     private Task<HistoryItem?> BeginStep(string name, StepCode code, StepOptions? options)
     {
         DemandName(name, nameof(name));
-        return _turn
+        return Turn
             .Run.Begin(
                 HistoryKind.Step,
                 name,
-                open: (item, isNew) =>
-                    new OpenStep(item, isNew) { Code = code, AttemptsMax = options?.Attempts }
+                open: item => new OpenStep(item) { Code = code, AttemptsMax = options?.Attempts }
             )
             .Ended;
     }
@@ -311,14 +375,15 @@ public sealed partial class WorkflowContext
         : JsonSerializer.Deserialize(result.Body.Span, type);
 
     private byte[] Seed(string purpose) =>
-        SHA256.HashData(
-            Encoding.UTF8.GetBytes($"{_turn.Address}/{_turn.Id}/{_turn.Run.StartedMs}/{purpose}")
-        );
+        SHA256.HashData(Encoding.UTF8.GetBytes($"{Turn.Seed}/{purpose}"));
 
     private static HistoryItem Until(HistoryItem item, TimeSpan time) =>
         item with
         {
-            DueMs = item.TimeMs + (long)Math.Ceiling(time.TotalMilliseconds),
+            DueMs = Math.Min(
+                item.TimeMs + (long)Math.Ceiling(time.TotalMilliseconds),
+                DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ),
         };
 
     private static void DemandName(string name, string parameter)

@@ -17,6 +17,11 @@ internal static class WorkflowLimits
     /// <summary>Number of further bytes that compensations can add to the history.</summary>
     public const int CompensationBytesMax = 1024 * 1024;
 
+    /// <summary>
+    /// Size of the history in bytes from which events and long results are no longer recorded.
+    /// </summary>
+    public const int StoredBytesMax = 11 * 1024 * 1024;
+
     /// <summary>Maximum size of the result of a step, a call or a workflow in bytes.</summary>
     public const int ResultBytesMax = MessageLimits.PayloadBytesMax;
 
@@ -48,6 +53,13 @@ internal static class WorkflowLimits
 
     /// <summary>Maximum number of workflows that one request reads from a partition.</summary>
     public const int ScannedMax = 1_000;
+
+    /// <summary>
+    /// Returns the time until a history is compared with the code again: from 10 seconds to an hour.
+    /// </summary>
+    /// <param name="checks">Number of comparisons that have failed since the first one.</param>
+    public static TimeSpan RecheckDelay(long checks) =>
+        TimeSpan.FromSeconds(Math.Min(10L << (int)Math.Min(checks, 10), 3_600));
 
     /// <summary>Returns the reason why an id is not valid. Null if it is valid.</summary>
     public static string? RefuseId(string id) =>

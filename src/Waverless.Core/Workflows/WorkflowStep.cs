@@ -12,7 +12,7 @@ public sealed record WorkflowStep
 
     /// <summary>
     /// Kind of the step: <c>start</c>, <c>step</c>, <c>call</c>, <c>sleep</c>, <c>wait</c>, <c>event</c>,
-    /// <c>write</c>, <c>change</c> or <c>cancel</c>.
+    /// <c>write</c>, <c>change</c>, <c>version</c> or <c>cancel</c>.
     /// </summary>
     public required string Kind { get; init; }
 
@@ -80,10 +80,7 @@ public sealed record WorkflowStep
             Name = item.Name,
             Child = item.Kind == HistoryKind.Call ? item.Type : null,
             StartedAt = Time(item.TimeMs),
-            EndedAt =
-                item.Kind is HistoryKind.Write or HistoryKind.Change || !item.IsStep
-                    ? Time(item.TimeMs)
-                    : null,
+            EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
             Input = item.Data,
         };

@@ -38,8 +38,8 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         {
             throw new InvalidOperationException(
                 "An NpgsqlTransaction was requested outside of a function. It is available only to "
-                    + "functions, whose writes and messages are committed with it. Other code must "
-                    + "open its own connection."
+                    + "functions and to the steps of workflows, whose effects are committed with it. "
+                    + "Other code must open its own connection."
             );
         }
 

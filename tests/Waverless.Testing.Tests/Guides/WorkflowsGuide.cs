@@ -59,6 +59,29 @@ public sealed class WorkflowsGuide
         }
     }
 
+    [Fact]
+    public async Task New_workflows_begin_with_the_current_version()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.AddWorkflow(
+                "claims/approve",
+                (WorkflowContext flow, Claim claim) =>
+                    flow.Version(2) == 1
+                        ? ApproveAsync(flow, claim)
+                        : CheckAndApproveAsync(flow, claim)
+            )
+        );
+
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync("claims/approve", new Claim("17", 100));
+
+        Assert.Equal("2", (await workflows.WaitAsync("claims/approve", id))!.Result?.Text);
+
+        static Task<int> ApproveAsync(WorkflowContext flow, Claim claim) => Task.FromResult(1);
+        static Task<int> CheckAndApproveAsync(WorkflowContext flow, Claim claim) =>
+            Task.FromResult(2);
+    }
+
     private static void Add(IWaverlessBuilder waverless, Bank bank)
     {
         waverless.AddWorkflow(

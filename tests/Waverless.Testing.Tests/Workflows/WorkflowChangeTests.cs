@@ -68,6 +68,112 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    public async Task A_stopped_workflow_continues_by_itself_when_the_code_matches_again()
+    {
+        await using var flow = await FlowHost.StartAsync(OldAsync);
+        var id = await flow.BeginAsync();
+        flow.Code = NewAsync;
+        await flow.RaiseAsync(id, "go");
+        await flow.AdvanceAsync(TimeSpan.FromDays(1));
+        Assert.Equal(WorkflowState.NeedsAttention, (await flow.FindAsync(id)).State);
+
+        flow.Code = OldAsync;
+        await flow.AdvanceAsync(TimeSpan.FromHours(1));
+
+        Assert.Equal("\"old\"", await flow.ResultAsync(id));
+        Assert.Equal(["one"], _log);
+    }
+
+    [Fact]
+    public async Task Workflows_continue_with_the_version_with_which_they_began()
+    {
+        await using var flow = await FlowHost.StartAsync(OldAsync);
+        var (first, late) = (await flow.BeginAsync(), await flow.BeginAsync());
+        flow.Code = (context, input) =>
+            context.Version(2) == 1 ? OldAsync(context, input) : NewAsync(context, input);
+        var second = await flow.BeginAsync();
+        await flow.RaiseAsync(first, "go");
+
+        flow.Code = (context, input) =>
+            context.Version(3, oldest: 2) == 2
+                ? NewAsync(context, input)
+                : Task.FromResult("third");
+        var third = await flow.BeginAsync();
+        await flow.RaiseAsync(second, "go");
+        await flow.RaiseAsync(late, "go");
+
+        Assert.Equal("\"old\"", await flow.ResultAsync(first));
+        Assert.Equal("\"new\"", await flow.ResultAsync(second));
+        Assert.Equal("\"third\"", await flow.ResultAsync(third));
+        Assert.Equal(
+            "The workflow began with version 1, but the code has only the versions 2 to 3.",
+            (await flow.FindAsync(late)).Error
+        );
+        Assert.Equal(["one", "one", "one", "check"], _log);
+    }
+
+    [Fact]
+    public async Task A_named_change_can_be_removed_while_workflows_with_the_new_code_run()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            (context, input) =>
+                context.Changed("first") && context.Changed("second")
+                    ? NewAsync(context, input)
+                    : OldAsync(context, input)
+        );
+        var (one, two) = (await flow.BeginAsync(), await flow.BeginAsync());
+
+        flow.Code = (context, input) =>
+            context.Changed("second") ? NewAsync(context, input) : OldAsync(context, input);
+        await flow.RaiseAsync(one, "go");
+        flow.Code = NewAsync;
+        await flow.RaiseAsync(two, "go");
+
+        Assert.Equal("\"new\"", await flow.ResultAsync(one));
+        Assert.Equal("\"new\"", await flow.ResultAsync(two));
+    }
+
+    [Theory]
+    [InlineData(false, "Code: step 'one', end.")]
+    [InlineData(true, "Code: step 'one', end. The code has failed: FormatException: unreadable")]
+    public async Task Code_that_ends_before_the_end_of_the_history_stops_the_workflow(
+        bool throws,
+        string error
+    )
+    {
+        await using var flow = await FlowHost.StartAsync(OldAsync);
+        var id = await flow.BeginAsync();
+        flow.Code = async (context, _) =>
+        {
+            await context.Step("one", () => Note("one"));
+            return throws ? throw new FormatException("unreadable") : "short";
+        };
+
+        await flow.RaiseAsync(id, "go");
+
+        var stopped = await flow.FindAsync(id);
+        Assert.Equal(WorkflowState.NeedsAttention, stopped.State);
+        Assert.EndsWith(error, stopped.Error);
+    }
+
+    [Fact]
+    public async Task A_retry_from_a_step_after_the_difference_keeps_the_history()
+    {
+        await using var flow = await FlowHost.StartAsync(NewAsync);
+        var id = await flow.BeginAsync();
+        flow.Code = OldAsync;
+
+        await flow.Workflows.RetryAsync(FlowHost.Function, id, 3, ct: Ct);
+        await flow.RaiseAsync(id, "go");
+        Assert.Equal(WorkflowState.NeedsAttention, (await flow.FindAsync(id)).State);
+        flow.Code = NewAsync;
+        await flow.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("\"new\"", await flow.ResultAsync(id));
+        Assert.Equal(["one", "check"], _log);
+    }
+
+    [Fact]
     public async Task A_stopped_workflow_goes_on_from_a_step()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);

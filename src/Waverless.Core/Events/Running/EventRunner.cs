@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
@@ -60,7 +61,7 @@ internal sealed class EventRunner(
         }
 
         await waiter.On(settlement.SettleAsync(lane, pending, function, outcome));
-        Announce(lane, pending);
+        Announce(lane, pending, function);
     }
 
     /// <summary>Runs a window of events as one invocation.</summary>
@@ -119,15 +120,22 @@ internal sealed class EventRunner(
         }
 
         await waiter.On(settlement.SettleWindowAsync(lane, window, function, outcome));
-        Announce(lane, events[0]);
+        Announce(lane, events[0], function);
     }
 
-    /// <summary>Resumes the callers that wait for a job. A window with a job has no other event.</summary>
-    private void Announce(FunctionLane lane, PendingEvent pending)
+    /// <summary>
+    /// Resumes the callers that wait for a job or a workflow. A window with a job has no other event.
+    /// </summary>
+    private void Announce(FunctionLane lane, PendingEvent pending, DeployedFunction function)
     {
         if (pending.Job is { } job)
         {
             functions.Jobs.Changed(new JobId(job.Key, lane.Inbox.Id));
+        }
+        else if (function.Manifest.IsWorkflow)
+        {
+            var id = Encoding.UTF8.GetString(pending.Record.OrderingKey.Span);
+            functions.Jobs.Changed(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
         }
     }
 

@@ -8,7 +8,9 @@ internal sealed partial class InvocationHost : ITransactionHost
     private ISharedTransaction? _shared;
     private Func<ValueTask>? _release;
 
-    public bool UsesTransaction => Function.UsesTransaction;
+    // The steps of a workflow have their own connections.
+    public bool UsesTransaction =>
+        Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
 
     /// <summary>
     /// Whether the commit must contain the database transaction, because both depend on the

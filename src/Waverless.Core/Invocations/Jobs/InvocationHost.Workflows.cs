@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
@@ -16,36 +17,12 @@ internal sealed partial class InvocationHost : IWorkflowHost
 
     JobRecords IWorkflowHost.Records => runner.Commits.Jobs;
 
-    public async ValueTask<IReadOnlyList<KvEntry>> ReadRecordsAsync(
-        byte[] prefix,
-        CancellationToken ct
-    )
-    {
-        var revision = _call.Pending?.Position.Revision ?? _call.Claim?.Position.Revision ?? 0;
-        var options = new ReadOptions(revision, KeyArea.System);
-        var range = KvRange.Prefix(new KvKey(prefix));
-        var found = new List<KvEntry>();
-        while (true)
-        {
-            KvPage page;
-            try
-            {
-                page = await runner.Commits.Engine.ScanAsync(Call.Home, range, options, ct);
-            }
-            catch (StorageException failure)
-            {
-                throw Refused(failure);
-            }
+    IStorageEngine IWorkflowHost.Engine => runner.Commits.Engine;
 
-            found.AddRange(page.Entries);
-            if (page.Next is not { } next)
-            {
-                return found;
-            }
+    ulong IWorkflowHost.EventRevision =>
+        _call.Pending?.Position.Revision ?? _call.Claim?.Position.Revision ?? 0;
 
-            range = range.ContinueAt(next);
-        }
-    }
+    InvocationRefusedException IWorkflowHost.Refusal(StorageException failure) => Refused(failure);
 
     void IWorkflowHost.Demand(KvBatch batch)
     {
@@ -55,12 +32,13 @@ internal sealed partial class InvocationHost : IWorkflowHost
         Begun(function).Writes.Check(batch.Commit, runner.Commits);
     }
 
-    public async ValueTask CheckpointAsync(KvBatch batch)
+    public async ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction)
     {
         DemandEffects("records a step");
         var function = Function;
         var commit = batch.Commit;
         commit.Ownership = _call.Lane?.Inbox.Ownership;
+        commit.Transaction = transaction;
         AppendClaims(commit);
         CommitResult result;
         try
@@ -87,7 +65,9 @@ internal sealed partial class InvocationHost : IWorkflowHost
                 result.Status == CommitStatus.ConditionFailed
                     ? InvocationStatus.Unavailable
                     : CommitFailures.StatusOf(result),
-                result.Reason ?? $"The progress of '{Call.Address}' could not be recorded."
+                transaction?.Failure?.Reason
+                    ?? result.Reason
+                    ?? $"The progress of '{Call.Address}' could not be recorded."
             );
         }
     }

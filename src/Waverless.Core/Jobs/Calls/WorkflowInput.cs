@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Waverless.Events;
+using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
@@ -33,6 +34,12 @@ internal enum WorkflowInputKind
 
     /// <summary>Runs the workflow again from one of its steps.</summary>
     Rewind,
+
+    /// <summary>
+    /// Continues a stopped workflow if its code matches the history again. The step is the number of earlier
+    /// checks.
+    /// </summary>
+    Recheck,
 }
 
 /// <summary>
@@ -72,6 +79,10 @@ internal sealed record WorkflowInput(
             ? new WorkflowInput(kind, step, lines[3], lines[4].Length == 0 ? null : lines[4])
             : null;
     }
+
+    /// <summary>Returns the id under which <see cref="JobRuns"/> reports the progress of a workflow.</summary>
+    public static JobId SignalOf(string function, string id, PartitionId home) =>
+        new($"{function}/{id}", home);
 
     public byte[] Encode() =>
         Encoding.UTF8.GetBytes(

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Runtime;
 
@@ -9,4 +11,20 @@ public sealed partial class FunctionContext
 
     /// <summary>Cancelled when the caller cancels the invocation or the node stops.</summary>
     internal CancellationToken CallerToken => _caller;
+
+    /// <summary>Creates a service scope that is separate from that of the invocation.</summary>
+    internal AsyncServiceScope CreateScope() => _environment.Scopes.CreateAsyncScope();
+
+    /// <summary>Disposes a scope from <see cref="CreateScope"/>. Logs exceptions of its services.</summary>
+    internal async ValueTask DisposeScopeAsync(AsyncServiceScope scope)
+    {
+        try
+        {
+            await scope.DisposeAsync();
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            _environment.Log.ReleaseFailed(failure, Address, _call.Id);
+        }
+    }
 }

@@ -24,6 +24,9 @@ internal enum HistoryKind : byte
     /// <summary>Writes and messages of the workflow.</summary>
     Write = 6,
 
+    /// <summary>Version of the code with which the workflow began. The name is its number.</summary>
+    Version = 7,
+
     /// <summary>Start of the workflow with its input.</summary>
     Started = 32,
 
@@ -71,6 +74,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Whether the code has begun the item. False for inputs.</summary>
     public bool IsStep => Kind < HistoryKind.Started;
 
+    /// <summary>Whether the item is a step that ends when it begins.</summary>
+    public bool IsInstant => Kind is HistoryKind.Write or HistoryKind.Change or HistoryKind.Version;
+
     /// <summary>Approximate size of the stored item in bytes.</summary>
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;
 
@@ -86,6 +92,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
             HistoryKind.Wait => $"wait for the event '{name}'",
             HistoryKind.Change => $"change '{name}'",
             HistoryKind.Write => "write",
+            HistoryKind.Version => $"version {name}",
             HistoryKind.Raised => $"event '{name}'",
             _ => kind.ToString(),
         };

@@ -6,98 +6,170 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// The stored records of a workflow, in the system area of its partition: one with its status, and one for
-/// each commit that has extended its history.
+/// The stored history of a workflow, in the system area of its partition. The records are numbered from 0
+/// without gaps, and those with waiting inputs are the last ones. Changes take effect with
+/// <see cref="WriteTo"/>.
 /// </summary>
 /// <param name="function">Name of the workflow's function.</param>
 /// <param name="id">Id of the workflow.</param>
 internal sealed class WorkflowRecords(string function, string id)
 {
-    private readonly SortedDictionary<uint, HistoryChunk> _chunks = [];
-
     /// <summary>First characters of the keys with the status of workflows.</summary>
     public const string Prefix = "workflow/";
 
-    private const string HistoryPrefix = "workflow-history/";
+    /// <summary>Size in bytes below which the last record is extended instead of adding another one.</summary>
+    private const int ExtendedBelow = 1024;
 
-    /// <summary>The history. The code has received these items.</summary>
-    public List<HistoryItem> History => [.. Items(isWaiting: false)];
+    private readonly byte[] _prefix = Encoding.UTF8.GetBytes($"workflow-history/{function}/{id}/");
+    private readonly List<HistoryRecord> _records = [];
+    private readonly HashSet<string> _causes = new(StringComparer.Ordinal);
 
-    /// <summary>Inputs that the code has not received, because the workflow has stopped.</summary>
-    public List<HistoryItem> Waiting => [.. Items(isWaiting: true)];
+    // Number of records in the store, and number of first records that are stored as they are.
+    private int _stored;
+    private int _unchanged;
 
+    /// <summary>Inputs that the code has not received, because it cannot run.</summary>
+    public List<HistoryItem> Waiting { get; } = [];
+
+    /// <summary>Size of all records in bytes.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Returns the key of the record with the status of a workflow.</summary>
     public static byte[] KeyOf(string function, string id) =>
         Encoding.UTF8.GetBytes($"{Prefix}{function}/{id}/");
 
-    /// <summary>Reads the history.</summary>
-    /// <param name="read">Reads the records whose keys begin with a prefix.</param>
+    /// <summary>Reads the records. Returns the items that the code has received.</summary>
     /// <exception cref="InvocationRefusedException">The history is damaged.</exception>
-    public async ValueTask LoadAsync(Func<byte[], ValueTask<IReadOnlyList<KvEntry>>> read)
+    public async ValueTask<List<HistoryItem>> LoadAsync(RecordReader store, CancellationToken ct)
     {
-        var prefix = Encoding.UTF8.GetBytes($"{HistoryPrefix}{function}/{id}/");
-        foreach (var entry in await read(prefix))
+        // Most histories have one record, and two reads of a key are faster than a scan.
+        var history = new List<HistoryItem>();
+        if (await store.ReadRecordAsync(KeyOf(0), ct) is not { } first)
         {
-            var number = BinaryPrimitives.ReadUInt32BigEndian(entry.Key.Span[prefix.Length..]);
-            _chunks[number] =
-                HistoryChunk.Decode(entry.Value.Span)
+            return history;
+        }
+
+        if (await store.ReadRecordAsync(KeyOf(1), ct) is null)
+        {
+            Add(first, history);
+            return history;
+        }
+
+        foreach (var entry in await store.ReadRecordsAsync(_prefix, ct))
+        {
+            Add(entry.Value, history);
+        }
+
+        return history;
+    }
+
+    /// <summary>
+    /// Returns whether the store contains exactly these records. Compares only the last one, because each
+    /// change of a history adds the id of an event to its end.
+    /// </summary>
+    public async ValueTask<bool> AreStoredAsync(RecordReader store, CancellationToken ct) =>
+        await store.ReadRecordAsync(KeyOf(_records.Count - 1), ct) is { } last
+        && last.Span.SequenceEqual(_records[^1].Bytes)
+        && await store.ReadRecordAsync(KeyOf(_records.Count), ct) is null;
+
+    /// <summary>Returns whether a commit has recorded progress during an event.</summary>
+    public bool HasRecorded(string cause) => _causes.Contains(cause);
+
+    /// <summary>Adds an item that the code has begun or received. No inputs may be waiting.</summary>
+    public void Append(string cause, HistoryItem item) => Append(cause, item, isWaiting: false);
+
+    /// <summary>Adds an input that the code will receive later.</summary>
+    public void AppendWaiting(string cause, HistoryItem input)
+    {
+        Append(cause, input, isWaiting: true);
+        Waiting.Add(input);
+    }
+
+    /// <summary>Removes the waiting inputs.</summary>
+    public void RemoveWaiting() =>
+        RemoveFrom(_records.FindLastIndex(record => !record.IsWaiting) + 1);
+
+    /// <summary>Removes the complete history.</summary>
+    public void RemoveAll() => RemoveFrom(0);
+
+    /// <summary>Makes <see cref="WriteTo"/> write all records, so that they get a lifetime.</summary>
+    public void Rewrite() => _unchanged = 0;
+
+    /// <summary>Adds the changes to a commit.</summary>
+    /// <param name="commit">The commit.</param>
+    /// <param name="lifetime">Time after which the written records expire. Null for never.</param>
+    public void WriteTo(Commit commit, TimeSpan? lifetime = null)
+    {
+        for (var number = _unchanged; number < _records.Count; number++)
+        {
+            var bytes = _records[number].Bytes;
+            if (lifetime is { } time)
+            {
+                commit.PutFor(KeyOf(number), bytes, (long)time.TotalMilliseconds, KeyArea.System);
+            }
+            else
+            {
+                commit.Put(KeyOf(number), bytes, KeyArea.System);
+            }
+        }
+
+        for (var number = _records.Count; number < _stored; number++)
+        {
+            commit.Delete(KeyOf(number), KeyArea.System);
+        }
+
+        _stored = _unchanged = _records.Count;
+    }
+
+    private void Add(ReadOnlyMemory<byte> stored, List<HistoryItem> history)
+    {
+        var items = stored.Span is [_, not 0, ..] ? Waiting : history;
+        _records.Add(
+            HistoryRecord.Decode(stored, items, _causes)
                 ?? throw new InvocationRefusedException(
                     InvocationStatus.StorageFailed,
                     $"The history of the workflow '{id}' of '{function}' is damaged."
-                );
-        }
+                )
+        );
+        Bytes += stored.Length;
+        _stored = _unchanged = _records.Count;
     }
 
-    /// <summary>Returns whether a commit has recorded progress during an event.</summary>
-    public bool HasRecorded(string cause) => _chunks.Values.Any(chunk => chunk.Cause == cause);
-
-    /// <summary>Adds a part of the history to a commit.</summary>
-    public void Append(Commit commit, HistoryChunk chunk)
+    private void Append(string cause, HistoryItem item, bool isWaiting)
     {
-        var number = _chunks.Count == 0 ? 0 : _chunks.Keys.Last() + 1;
-        _chunks.Add(number, chunk);
-        commit.Put(KeyOf(number), chunk.Encode(), KeyArea.System);
-    }
-
-    /// <summary>Deletes the inputs that the code has now received.</summary>
-    public void RemoveWaiting(Commit commit) => Remove(commit, chunk => chunk.IsWaiting);
-
-    /// <summary>Deletes the complete history.</summary>
-    public void RemoveAll(Commit commit) => Remove(commit, _ => true);
-
-    /// <summary>Lets the history of a workflow that has ended expire.</summary>
-    public void Expire(Commit commit, TimeSpan lifetime)
-    {
-        foreach (var (number, chunk) in _chunks)
+        if (
+            _records is not [.., { Bytes.Length: < ExtendedBelow } last]
+            || last.IsWaiting != isWaiting
+        )
         {
-            commit.PutFor(
-                KeyOf(number),
-                chunk.Encode(),
-                (long)lifetime.TotalMilliseconds,
-                KeyArea.System
-            );
+            _records.Add(last = new HistoryRecord(isWaiting));
+            Bytes += last.Bytes.Length;
         }
+
+        var before = last.Bytes.Length;
+        last.Append(cause, item);
+        Bytes += last.Bytes.Length - before;
+        _causes.Add(cause);
+        _unchanged = Math.Min(_unchanged, _records.Count - 1);
     }
 
-    private void Remove(Commit commit, Func<HistoryChunk, bool> which)
+    private void RemoveFrom(int first)
     {
-        foreach (var (number, _) in _chunks.Where(pair => which(pair.Value)).ToList())
+        for (var number = first; number < _records.Count; number++)
         {
-            _chunks.Remove(number);
-            commit.Delete(KeyOf(number), KeyArea.System);
+            Bytes -= _records[number].Bytes.Length;
         }
+
+        _records.RemoveRange(first, _records.Count - first);
+        _unchanged = Math.Min(_unchanged, first);
+        Waiting.Clear();
     }
 
-    private IEnumerable<HistoryItem> Items(bool isWaiting) =>
-        _chunks
-            .Values.Where(chunk => chunk.IsWaiting == isWaiting)
-            .SelectMany(chunk => chunk.Items);
-
-    private byte[] KeyOf(uint number)
+    private byte[] KeyOf(int number)
     {
-        var prefix = Encoding.UTF8.GetBytes($"{HistoryPrefix}{function}/{id}/");
-        var key = new byte[prefix.Length + sizeof(uint)];
-        prefix.CopyTo(key, 0);
-        BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(prefix.Length), number);
+        var key = new byte[_prefix.Length + sizeof(int)];
+        _prefix.CopyTo(key, 0);
+        BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(_prefix.Length), number);
         return key;
     }
 }

@@ -5,16 +5,16 @@ internal delegate Task<byte[]> StepCode(CancellationToken ct);
 
 /// <summary>A step that the code of a workflow has begun.</summary>
 /// <param name="item">The step in the history.</param>
-/// <param name="isNew">Whether the code has begun the step in this turn.</param>
-internal sealed class OpenStep(HistoryItem item, bool isNew)
+internal sealed class OpenStep(HistoryItem item)
 {
+    /// <summary>Error of a workflow that was cancelled.</summary>
+    public const string CancelledText = "The workflow was cancelled.";
+
     private readonly TaskCompletionSource<HistoryItem?> _ended = new();
 
     public HistoryItem Item => item;
 
     public long Number => item.Step;
-
-    public bool IsNew => isNew;
 
     /// <summary>
     /// Completes when the step has ended. The result is null if the time of the step has passed.
@@ -27,14 +27,25 @@ internal sealed class OpenStep(HistoryItem item, bool isNew)
     /// <summary>Maximum number of attempts. Null for the retry settings of the function.</summary>
     public int? AttemptsMax { get; init; }
 
+    /// <summary>
+    /// Returns the reason why the data of an event cannot end this wait, or null if it can. Null if all data
+    /// can.
+    /// </summary>
+    public Func<ReadOnlyMemory<byte>, string?>? Refuse { get; init; }
+
+    /// <summary>Reason why the last event was ignored. Null if none was.</summary>
+    public string? Ignored { get; private set; }
+
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
 
-    /// <summary>Whether the step waits for its next attempt.</summary>
-    public bool IsRetrying { get; set; }
-
-    /// <summary>Whether the code of the step was started in this turn.</summary>
-    public bool IsRunning { get; set; }
+    /// <summary>Returns whether the code can read an event.</summary>
+    public bool Accepts(HistoryItem raised)
+    {
+        var reason = Refuse?.Invoke(raised.Data);
+        Ignored = reason ?? Ignored;
+        return reason is null;
+    }
 
     /// <summary>Continues the code that waits for the step.</summary>
     public void End(HistoryItem? result)
@@ -51,14 +62,13 @@ internal sealed class OpenStep(HistoryItem item, bool isNew)
     }
 
     /// <summary>Continues the code that waits for the step, because the workflow is cancelled.</summary>
-    public void Cancel() =>
-        _ended.TrySetException(new OperationCanceledException("The workflow was cancelled."));
+    public void Cancel() => _ended.TrySetException(new OperationCanceledException(CancelledText));
 
     public override string ToString()
     {
-        var text = item.ToString();
-        return item.DueMs == 0
-            ? text
-            : $"{text} until {DateTimeOffset.FromUnixTimeMilliseconds(item.DueMs):yyyy-MM-dd HH:mm:ss} UTC";
+        var due = DateTimeOffset.FromUnixTimeMilliseconds(item.DueMs);
+        return item
+            + (item.DueMs == 0 ? "" : $" until {due:yyyy-MM-dd HH:mm:ss} UTC")
+            + (Ignored is null ? "" : $". An unreadable event was ignored: {Ignored}");
     }
 }

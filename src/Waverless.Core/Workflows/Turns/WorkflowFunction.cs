@@ -66,41 +66,31 @@ internal static class WorkflowFunction
         );
     }
 
+    /// <summary>Creates the function of a workflow whose input and result are bytes.</summary>
+    /// <param name="address">Address of the function.</param>
+    /// <param name="code">Code of the workflow.</param>
+    /// <param name="configure">Sets keys, limits and further triggers.</param>
+    /// <param name="cachedFrom">Number of items from which a history is kept in memory.</param>
     public static FunctionRegistration Create(
         string address,
         WorkflowCode code,
-        Action<FunctionBuilder>? configure
-    ) =>
-        FunctionRegistration.ForContext(
+        Action<FunctionBuilder>? configure,
+        int cachedFrom = WorkflowCache.CachedFrom
+    )
+    {
+        var definition = new WorkflowDefinition(code, new WorkflowCache(cachedFrom));
+        return FunctionRegistration.ForContext(
             address,
-            context => RunAsync(context, code),
+            context =>
+                WorkflowInput.Of(context.Call.Event) is { } input
+                    ? new WorkflowTurn(context, input, definition).RunAsync()
+                    : StartAsync(context),
             builder =>
             {
                 configure?.Invoke(builder);
                 builder.Workflow();
             }
         );
-
-    private static async ValueTask<InvocationResult> RunAsync(
-        FunctionContext context,
-        WorkflowCode code
-    )
-    {
-        if (WorkflowInput.Of(context.Call.Event) is not { } input)
-        {
-            return await StartAsync(context);
-        }
-
-        var turn = new WorkflowTurn(
-            context.Call,
-            context.Host,
-            input,
-            code,
-            () => context.Services,
-            context.InterruptToken,
-            context.CallerToken
-        );
-        return await turn.RunAsync();
     }
 
     /// <summary>
@@ -129,10 +119,10 @@ internal static class WorkflowFunction
     }
 
     /// <summary>
-    /// Reads the input of a workflow. Text that is not JSON, such as the key that has started the
+    /// Reads the input of a workflow or the data of an event. Text that is not JSON, such as the key that has started the
     /// workflow, is accepted for strings.
     /// </summary>
-    private static T Read<T>(ReadOnlyMemory<byte> payload, JsonTypeInfo<T> type) =>
+    public static T Read<T>(ReadOnlyMemory<byte> payload, JsonTypeInfo<T> type) =>
         payload.IsEmpty ? default!
         : typeof(T) == typeof(string) && payload.Span[0] != (byte)'"'
             ? (T)(object)System.Text.Encoding.UTF8.GetString(payload.Span)

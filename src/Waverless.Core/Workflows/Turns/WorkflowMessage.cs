@@ -47,17 +47,16 @@ internal static class WorkflowMessage
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 
-    /// <summary>Throws if a deployed function is not a workflow.</summary>
+    /// <summary>Throws if a function is not a deployed workflow.</summary>
     /// <exception cref="ArgumentException">The function is not a workflow.</exception>
     public static void Demand(CatalogSnapshot catalog, FunctionAddress function)
     {
-        if (
-            catalog.TryFind(function.App, function.Function, out var found)
-            && !found.Manifest.IsWorkflow
-        )
+        var isDeployed = catalog.TryFind(function.App, function.Function, out var found);
+        if (!isDeployed || !found!.Manifest.IsWorkflow)
         {
             throw new ArgumentException(
-                $"'{function}' is not a workflow; expected a function that was added with AddWorkflow."
+                $"'{function}' is not {(isDeployed ? "a workflow" : "deployed")}; expected a function that "
+                    + "was added with AddWorkflow."
             );
         }
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -7,30 +8,60 @@ namespace Waverless.Workflows;
 /// history is the same. Everything that the code requests is only collected here.
 /// </summary>
 /// <param name="history">Steps and inputs so far. New ones are added.</param>
-/// <param name="lastStep">Highest number of a step that was ever used.</param>
-internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : IDisposable
+/// <param name="lastStep">Highest number of a step that earlier histories have used.</param>
+/// <param name="code">Starts the code with its input.</param>
+[SuppressMessage(
+    "Design",
+    "CA1001:Types that own disposable fields should be disposable",
+    Justification = "The token source has neither a timer nor linked tokens."
+)]
+internal sealed partial class WorkflowRun(
+    List<HistoryItem> history,
+    long lastStep,
+    Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
+)
 {
+    private const string Foreign =
+        "The code waits for something that does not belong to the workflow. Use the methods of the "
+        + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
+
     private readonly SortedDictionary<long, OpenStep> _open = [];
-    private readonly Dictionary<string, Queue<HistoryItem>> _raised = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, bool> _changes = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<long, OpenStep> _ready = [];
+
+    // Positions in the history of the events that the code has not received, by name.
+    private readonly Dictionary<string, Queue<int>> _raised = new(StringComparer.Ordinal);
     private readonly Stack<Func<Task>> _compensations = new();
     private readonly TurnScheduler _scheduler = new();
     private readonly CancellationTokenSource _cancellation = new();
-    private long _bytes = history.Sum(item => (long)item.Bytes);
-    private int _at;
-    private bool _isUndoing;
 
-    /// <summary>Starts the code with its input. Set before the first use.</summary>
-    public required Func<ReadOnlyMemory<byte>, Task<InvocationResult>> Code { get; init; }
+    // Position of the next item of the history.
+    private int _at;
+
+    // Error because of which the compensations run. Null if they do not run.
+    private string? _undoing;
+    private long _undoneFromBytes;
+
+    /// <summary>Steps and inputs so far.</summary>
+    public List<HistoryItem> History => history;
+
+    /// <summary>Approximate size in bytes of the items that the code has begun or received.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Highest number of a step that was ever used. Numbers are not used again.</summary>
+    public long LastStep { get; private set; } =
+        history.Aggregate(lastStep, (last, item) => Math.Max(last, item.Step));
+
+    /// <summary>Whether the calling code is the workflow's own code, and not a step.</summary>
+    public bool IsCurrent => _scheduler.IsCurrent;
+
+    /// <summary>Whether steps wait for their code to be started.</summary>
+    public bool HasReadySteps => _ready.Count > 0;
 
     /// <summary>Steps that have begun and not ended, in order.</summary>
     public IEnumerable<OpenStep> Open => _open.Values;
 
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
-
-    /// <summary>Time at which the history has begun, in Unix milliseconds.</summary>
-    public long StartedMs { get; private set; }
 
     /// <summary>Whether the code has ended.</summary>
     public bool IsOver { get; private set; }
@@ -57,26 +88,41 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
 
     /// <summary>Events that the code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
-        _raised.Values.SelectMany(events => events).OrderBy(item => history.IndexOf(item));
+        _raised.Values.SelectMany(events => events).Order().Select(at => history[at]);
 
     public CancellationToken Cancellation => _cancellation.Token;
 
     /// <summary>Number of steps in the history.</summary>
     public int Steps { get; private set; }
 
+    /// <summary>Returns whether a step has begun and not ended.</summary>
+    public bool IsOpen(long step) => _open.ContainsKey(step);
+
+    /// <summary>Returns the next step whose code must be started. Null if there is none.</summary>
+    public OpenStep? TakeReadyStep()
+    {
+        if (_ready.Count == 0)
+        {
+            return null;
+        }
+
+        var step = _ready.Values.First();
+        _ready.Remove(step.Number);
+        return step;
+    }
+
     /// <summary>Runs the code with all items of the history that it has not received yet.</summary>
     public void Advance()
     {
-        while (_at < history.Count && Trouble is null && !IsOver)
+        while (Trouble is null && !IsOver && SkipChanges() is { } item)
         {
-            var item = history[_at];
             if (item.IsStep)
             {
                 Diverge("nothing");
                 return;
             }
 
-            _at++;
+            Pass();
             _scheduler.Run(() => Receive(item));
             if (_scheduler.WasDisturbed)
             {
@@ -94,7 +140,6 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
     public void Add(HistoryItem input)
     {
         history.Add(input);
-        _bytes += input.Bytes;
         Advance();
     }
 
@@ -109,70 +154,51 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         HistoryKind kind,
         string name,
         Func<HistoryItem, HistoryItem>? create = null,
-        Func<HistoryItem, bool, OpenStep>? open = null
+        Func<HistoryItem, OpenStep>? open = null
     )
     {
         DemandCurrent();
-        if (Trouble is not null)
+        if (Trouble is not null || IsOver)
         {
-            return new OpenStep(new HistoryItem(kind, 0, 0), isNew: false);
+            return new OpenStep(new HistoryItem(kind, 0, 0));
         }
 
-        var isNew = _at == history.Count;
-        if (isNew)
+        // Also checked for recorded steps, so that the code gets the same exception whenever it runs.
+        DemandRoom();
+        var item = kind == HistoryKind.Change ? history.ElementAtOrDefault(_at) : SkipChanges();
+        if (item is null)
         {
-            DemandRoom();
-            var fresh = new HistoryItem(kind, lastStep + 1, NowMs) { Name = name };
-            fresh = create?.Invoke(fresh) ?? fresh;
-            lastStep++;
-            _bytes += fresh.Bytes;
-            history.Add(fresh);
+            item = new HistoryItem(kind, LastStep + 1, NowMs) { Name = name };
+            item = create?.Invoke(item) ?? item;
+            LastStep++;
+            history.Add(item);
         }
-
-        var item = history[_at];
-        if (item.Kind != kind || item.Name != name)
+        else if (item.Kind != kind || item.Name != name)
         {
             Diverge(HistoryItem.Describe(kind, name));
-            return new OpenStep(new HistoryItem(kind, 0, 0), isNew: false);
+            return new OpenStep(new HistoryItem(kind, 0, 0));
         }
 
-        _at++;
-        Steps++;
-        var step = open?.Invoke(item, isNew) ?? new OpenStep(item, isNew);
-        if (kind is HistoryKind.Change or HistoryKind.Write)
+        Pass();
+        var step = open?.Invoke(item) ?? new OpenStep(item);
+        if (item.IsInstant)
         {
             step.End(null);
         }
-        else if (kind == HistoryKind.Wait && TakeRaised(name) is { } raised)
+        else if (kind == HistoryKind.Wait && TakeRaised(step) is { } raised)
         {
             step.End(raised);
         }
         else
         {
             _open.Add(step.Number, step);
+            if (kind == HistoryKind.Step)
+            {
+                _ready.Add(step.Number, step);
+            }
         }
 
         return step;
-    }
-
-    /// <summary>Returns whether the workflow takes the way of the changed code.</summary>
-    public bool HasChanged(string name)
-    {
-        DemandCurrent();
-        if (!_changes.TryGetValue(name, out var isNew))
-        {
-            isNew =
-                _at == history.Count
-                || history[_at] is { Kind: HistoryKind.Change } known && known.Name == name;
-            if (isNew)
-            {
-                Begin(HistoryKind.Change, name);
-            }
-
-            _changes.Add(name, isNew);
-        }
-
-        return isNew;
     }
 
     /// <summary>Adds code that runs if the workflow fails.</summary>
@@ -182,7 +208,13 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         _compensations.Push(undo);
     }
 
-    public void Dispose() => _cancellation.Dispose();
+    /// <summary>Moves past the next item of the history.</summary>
+    private void Pass()
+    {
+        var item = history[_at++];
+        Bytes += item.Bytes;
+        Steps += item.IsStep ? 1 : 0;
+    }
 
     private void Receive(HistoryItem item)
     {
@@ -190,22 +222,24 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         switch (item.Kind)
         {
             case HistoryKind.Started:
-                StartedMs = item.TimeMs;
                 _ = RunAsync(item.Data);
                 break;
             case HistoryKind.Raised:
                 if (_open.Values.FirstOrDefault(step => IsWaitFor(step, item.Name)) is { } waiting)
                 {
-                    End(waiting, item);
+                    if (waiting.Accepts(item))
+                    {
+                        End(waiting, item);
+                    }
                 }
                 else
                 {
                     if (!_raised.TryGetValue(item.Name, out var events))
                     {
-                        _raised.Add(item.Name, events = new Queue<HistoryItem>());
+                        _raised.Add(item.Name, events = new Queue<int>());
                     }
 
-                    events.Enqueue(item);
+                    events.Enqueue(_at - 1);
                 }
 
                 break;
@@ -228,10 +262,10 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         {
             case HistoryKind.Retrying:
                 step.FailedAttempts++;
-                step.IsRetrying = true;
+                _ready.Remove(step.Number);
                 break;
             case HistoryKind.Fired when step.Item.Kind == HistoryKind.Step:
-                step.IsRetrying = false;
+                _ready[step.Number] = step;
                 break;
             case HistoryKind.Fired:
                 End(step, null);
@@ -244,7 +278,7 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
 
     private void CancelAll()
     {
-        if (IsCancelled || _isUndoing)
+        if (IsCancelled || _undoing is not null)
         {
             return;
         }
@@ -252,6 +286,7 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         _cancellation.Cancel();
         var steps = _open.Values.ToList();
         _open.Clear();
+        _ready.Clear();
         foreach (var step in steps)
         {
             Continue(step.Cancel);
@@ -261,6 +296,7 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
     private void End(OpenStep step, HistoryItem? result)
     {
         _open.Remove(step.Number);
+        _ready.Remove(step.Number);
         Continue(() => step.End(result));
     }
 
@@ -281,14 +317,15 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         string? error = null;
         try
         {
-            result = await Code(input);
+            result = await code(input);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             error = Describe(failure);
         }
 
-        _isUndoing = error is not null;
+        _undoing = error;
+        _undoneFromBytes = Math.Max(Bytes, WorkflowLimits.HistoryBytesMax);
         while (error is not null && _compensations.TryPop(out var undo))
         {
             try
@@ -302,6 +339,11 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
         }
 
         (Result, Error) = (result, error);
+        if (Trouble is null && history.FindIndex(_at, IsRequired) is >= 0 and var recorded)
+        {
+            Diverge("end", recorded);
+        }
+
         IsOver = Trouble is null;
     }
 
@@ -313,14 +355,22 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
     private static bool IsWaitFor(OpenStep step, string name) =>
         step.Item.Kind == HistoryKind.Wait && step.Item.Name == name;
 
-    private HistoryItem? TakeRaised(string name) =>
-        _raised.TryGetValue(name, out var events) && events.TryDequeue(out var first)
-            ? first
-            : null;
+    private HistoryItem? TakeRaised(OpenStep wait)
+    {
+        while (_raised.TryGetValue(wait.Item.Name, out var events) && events.TryDequeue(out var at))
+        {
+            if (wait.Accepts(history[at]))
+            {
+                return history[at];
+            }
+        }
+
+        return null;
+    }
 
     private void DemandCurrent()
     {
-        if (!_scheduler.IsCurrent)
+        if (!IsCurrent)
         {
             throw new InvalidOperationException(
                 "The context of a workflow can be used only by the workflow's own code, not in a step or "
@@ -331,32 +381,19 @@ internal sealed class WorkflowRun(List<HistoryItem> history, long lastStep) : ID
 
     private void DemandRoom()
     {
-        var stepsMax =
-            WorkflowLimits.StepsMax + (_isUndoing ? WorkflowLimits.CompensationStepsMax : 0);
-        var bytesMax =
-            WorkflowLimits.HistoryBytesMax + (_isUndoing ? WorkflowLimits.CompensationBytesMax : 0);
-        if (Steps >= stepsMax || _bytes >= bytesMax)
+        var (stepsMax, bytesMax) = _undoing is null
+            ? (WorkflowLimits.StepsMax, WorkflowLimits.HistoryBytesMax)
+            : (
+                WorkflowLimits.StepsMax + WorkflowLimits.CompensationStepsMax,
+                _undoneFromBytes + WorkflowLimits.CompensationBytesMax
+            );
+        if (Steps >= stepsMax || Bytes >= bytesMax)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
-                $"The workflow has {Steps} steps and a history of {_bytes} bytes; expected less than "
+                $"The workflow has {Steps} steps and a history of {Bytes} bytes; expected less than "
                     + $"{stepsMax} steps and {bytesMax} bytes. Call ContinueAsNew to begin a new history."
             );
         }
-    }
-
-    private const string Foreign =
-        "The code waits for something that does not belong to the workflow. Use the methods of the "
-        + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
-
-    private void Diverge(string code)
-    {
-        var steps = history.Take(_at).Where(item => item.IsStep).TakeLast(3).ToList();
-        var before = string.Concat(steps.Select(step => $"{step}, "));
-        DivergedAt = _at;
-        var recorded = history[_at].IsStep ? history[_at].ToString() : "nothing";
-        Trouble =
-            $"The code no longer matches the history at step {Steps + 1}. History: {before}{recorded}. "
-            + $"Code: {before}{code}.";
     }
 }

@@ -1,15 +1,52 @@
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Logs;
 
 namespace Waverless.Workflows;
 
 /// <content>Commits the progress of the workflow.</content>
 internal sealed partial class WorkflowTurn
 {
+    private static readonly TimeSpan OneMillisecond = TimeSpan.FromMilliseconds(1);
+
+    // Messages and writes of new steps, by the number of the step.
+    private readonly Dictionary<long, KvBatch> _effects = [];
+
+    // Number of items of the history that are in the records.
+    private int _saved;
+
+    // Whether there are results or effects that must be stored before a further step begins.
+    private bool _mustSave;
+
+    // Whether the next commit must contain the status, even if the turn does not end with it.
+    private bool _isStatusOutdated;
+
+    // Size of the messages and writes in the next commit, in bytes.
+    private long _effectBytes;
+
+    /// <summary>Time for which the records are still kept. Null if the workflow has not ended.</summary>
+    private TimeSpan? Lifetime =>
+        _status is { HasEnded: true, EndedAt: { } ended }
+            ? ended + _host.Records.Retention - Now
+            : null;
+
+    private void PutUnfinished() =>
+        Put(
+            _status with
+            {
+                State = _run.Trouble is null ? WorkflowState.Running : WorkflowState.NeedsAttention,
+                Error = _run.Trouble,
+                WaitsFor = _run.Trouble is null
+                    ? [.. _run.Open.Take(10).Select(step => step.ToString())]
+                    : [],
+            }
+        );
+
     private void Put(Workflow status)
     {
-        _status = status with { Steps = _run?.Steps ?? status.Steps, ChangedAt = Now };
+        _status = status with { ChangedAt = Now };
+        _isStatusOutdated = false;
         var key = WorkflowRecords.KeyOf(Address.Function, _id);
         var json = WorkflowJson.Write(_status);
         if (_status.HasEnded)
@@ -29,32 +66,70 @@ internal sealed partial class WorkflowTurn
     /// </summary>
     private bool Save()
     {
-        var first = _saved;
-        while (_saved < _history.Count && (_saved == first || HasRoom()))
+        for (var first = _saved; _saved < _history.Count; _saved++)
         {
-            AddEffects(_history[_saved]);
-            _saved++;
-        }
+            var item = _history[_saved];
+            var effects = item.IsStep ? _effects.GetValueOrDefault(item.Step) : null;
+            var bytes = item.Bytes + BytesOf(effects);
+            if (_saved > first && !HasRoom(effects, bytes))
+            {
+                break;
+            }
 
-        if (_saved > first)
-        {
-            var items = _history.GetRange(first, _saved - first);
-            _records.Append(_batch.Commit, new HistoryChunk(_cause, IsWaiting: false, items));
+            _effectBytes += bytes;
+            if (effects is not null)
+            {
+                _batch.Append(effects);
+                _effects.Remove(item.Step);
+            }
+
+            if (item.DueMs != 0 && !_run.IsOver && _run.IsOpen(item.Step))
+            {
+                EndPause(item);
+            }
+
+            _records.Append(_cause, item);
         }
 
         _mustSave = _saved < _history.Count;
         return !_mustSave;
     }
 
-    private bool HasRoom() =>
-        _batch.Messages.Count < WorkflowLimits.MessagesPerCommit
-        && _batch.Commit.OperationCount < WorkflowLimits.WritesPerCommit
-        && _batch.Commit.EncodedBytes + _batch.Messages.Sum(message => (long)message.Payload.Length)
-            < WorkflowLimits.BytesPerCommit;
-
-    private async ValueTask<InvocationResult> CommitAsync()
+    /// <summary>Commits as many of the new items as needed for the rest to fit into the last commit.</summary>
+    private async ValueTask SaveAllAsync()
     {
-        var result = await host.CommitAsync(_batch, CancellationToken.None);
+        while (!Save())
+        {
+            await CheckpointAsync();
+        }
+
+        // The last commit of a workflow writes all its records again.
+        if (_run.IsOver && _records.Bytes > WorkflowLimits.BytesPerCommit)
+        {
+            await CheckpointAsync();
+        }
+    }
+
+    private static long BytesOf(KvBatch? effects) =>
+        effects is null
+            ? 0
+            : effects.Commit.EncodedBytes
+                + effects.Messages.Sum(message => (long)message.Payload.Length);
+
+    private bool HasRoom(KvBatch? effects, long bytes) =>
+        _batch.Messages.Count + (effects?.Messages.Count ?? 1) <= WorkflowLimits.MessagesPerCommit
+        && _batch.Commit.OperationCount + (effects?.Commit.OperationCount ?? 0)
+            <= WorkflowLimits.WritesPerCommit
+        && _effectBytes + bytes <= WorkflowLimits.BytesPerCommit;
+
+    /// <summary>Ends the turn. The node commits the batch when the invocation has returned.</summary>
+    /// <param name="loaded">The workflow, if it can stay in memory. Otherwise null.</param>
+    private async ValueTask<InvocationResult> CommitAsync(LoadedWorkflow? loaded)
+    {
+        var lifetime = Lifetime;
+        _records.WriteTo(_batch.Commit, lifetime < OneMillisecond ? OneMillisecond : lifetime);
+        Keep(loaded);
+        var result = await context.Host.CommitAsync(_batch, CancellationToken.None);
         return result.IsCommitted
             ? InvocationResult.Completed()
             : InvocationResult.Fail(
@@ -67,21 +142,18 @@ internal sealed partial class WorkflowTurn
     /// Commits the progress, but not the completion of the message. After a crash, the workflow continues
     /// from here.
     /// </summary>
-    private async ValueTask CheckpointAsync()
+    /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
+    private async ValueTask CheckpointAsync(ISharedTransaction? transaction = null)
     {
-        if (_status!.ChangedAt == default)
+        if (_isStatusOutdated)
         {
-            Put(
-                _status with
-                {
-                    WaitsFor = [.. _run.Open.Take(10).Select(step => step.ToString())],
-                }
-            );
+            PutUnfinished();
         }
 
-        var batch = _batch;
-        _batch = new KvBatch();
-        await _host.CheckpointAsync(batch);
+        _records.WriteTo(_batch.Commit);
+        await _host.CheckpointAsync(_batch, transaction);
+        _batch.Clear();
+        _effectBytes = 0;
         Failpoints.Pass(Failpoint.StepRecorded);
     }
 }

@@ -1,220 +1,228 @@
 using System.Text;
-using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
-using Waverless.Kv;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;
 
-/// <content>Runs the steps, and sends the messages of the workflow.</content>
+/// <content>Runs the steps that consist of code of the user.</content>
 internal sealed partial class WorkflowTurn
 {
-    private readonly Lock _lock = new();
-
-    // Messages and writes of new steps, by the number of the step.
-    private readonly Dictionary<long, KvBatch> _effects = [];
-    private List<HistoryItem> _outcomes = [];
+    private readonly Queue<StepEnd> _ended = new();
     private TaskCompletionSource? _signal;
+    private CancellationTokenSource? _abandoned;
     private int _running;
-
-    /// <summary>Calls a function or starts a child workflow. The result arrives as a message.</summary>
-    /// <param name="function">Address of the function, or the name of one in the same app.</param>
-    /// <param name="payload">Input of the function.</param>
-    /// <param name="isJson">Whether the input is JSON.</param>
-    public OpenStep Call(string function, byte[] payload, bool isJson)
-    {
-        var target = FunctionAddress.TryParse(function, out var parsed)
-            ? parsed
-            : new FunctionAddress(Address.App, function);
-        return _run.Begin(
-            HistoryKind.Call,
-            target.ToString(),
-            item =>
-            {
-                var isWorkflow =
-                    _host.Catalog.TryFind(target.App, target.Function, out var found)
-                    && found.Manifest.IsWorkflow;
-                var child = isWorkflow ? ChildId(item.Step) : null;
-                TrySend(MessageOf(target, payload, isJson, item.Step, child), item.Step);
-                return item with
-                {
-                    Type = child,
-                    Data = payload.Length <= WorkflowLimits.ShownBytesMax ? payload : default,
-                };
-            }
-        );
-    }
-
-    /// <summary>Adds writes and messages to the next commit.</summary>
-    /// <exception cref="InvocationRefusedException">The writes are not allowed.</exception>
-    public void Write(KvBatch batch)
-    {
-        var step = _run.Begin(
-            HistoryKind.Write,
-            "",
-            item =>
-            {
-                try
-                {
-                    _host.Demand(batch);
-                }
-                catch (InvocationRefusedException refused)
-                {
-                    // The code must get the same exception whenever it runs again.
-                    return item with { Data = Encoding.UTF8.GetBytes(refused.Message) };
-                }
-
-                var copy = new KvBatch();
-                copy.Append(batch);
-                _effects.Add(item.Step, copy);
-                _mustSave = true;
-                return item;
-            }
-        );
-        if (!step.Item.Data.IsEmpty)
-        {
-            var error = Encoding.UTF8.GetString(step.Item.Data.Span);
-            throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
-        }
-    }
-
-    /// <summary>
-    /// Runs steps until none is left. Returns false if the workflow must continue in another invocation,
-    /// because this one already takes long.
-    /// </summary>
-    private async ValueTask<bool> RunStepsAsync()
-    {
-        var isInterrupted = false;
-        using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(deadline);
-        while (true)
-        {
-            var isEnding = _run.IsOver || _run.Trouble is not null;
-            if (isEnding)
-            {
-                abandoned.Cancel();
-            }
-
-            var ready = isEnding ? [] : Ready();
-            if (ready.Count > 0 && IsLate)
-            {
-                if (_running == 0)
-                {
-                    return false;
-                }
-
-                ready = [];
-            }
-
-            if (ready.Count + _running == 0)
-            {
-                return !isInterrupted;
-            }
-
-            while (_mustSave && !isEnding)
-            {
-                Save();
-                await CheckpointAsync();
-            }
-
-            foreach (var step in ready)
-            {
-                step.IsRunning = true;
-                _running++;
-                _ = ExecuteAsync(step, abandoned.Token);
-            }
-
-            var outcomes = await EndedAsync();
-            Failpoints.Pass(Failpoint.StepRan);
-            foreach (var outcome in outcomes)
-            {
-                _running--;
-                if (outcome.Kind == HistoryKind.Completed || !stops.IsCancellationRequested)
-                {
-                    _mustSave = true;
-                    _run.Add(outcome);
-                }
-                else
-                {
-                    // The node has cancelled the step, which must run again after its next start.
-                    isInterrupted = true;
-                }
-            }
-        }
-    }
 
     /// <summary>
     /// Whether further steps must begin in another invocation, because this one has taken half of its time
     /// or the node stops.
     /// </summary>
     private bool IsLate =>
-        stops.IsCancellationRequested
-        || _host.Time.GetElapsedTime(call.Began) > call.Function.Limits.Timeout / 2;
+        Stops.IsCancellationRequested
+        || _host.Time.GetElapsedTime(_call.Began) > _call.Function.Limits.Timeout / 2;
 
-    private List<OpenStep> Ready() =>
-        [
-            .. _run.Open.Where(step =>
-                step is { Item.Kind: HistoryKind.Step, IsRunning: false, IsRetrying: false }
-            ),
-        ];
+    private bool IsEnding => _run.IsOver || _run.Trouble is not null;
 
-    private async Task ExecuteAsync(OpenStep step, CancellationToken ct)
+    /// <summary>
+    /// Runs steps until none is left. Returns false if the workflow must continue in another invocation.
+    /// </summary>
+    private async ValueTask<bool> RunStepsAsync()
     {
-        HistoryItem outcome;
+        var isInterrupted = false;
         try
         {
-            var result = await TurnScheduler.Apart(() => step.Code!(ct));
-            outcome =
-                result.Length <= WorkflowLimits.ResultBytesMax
-                    ? new HistoryItem(HistoryKind.Completed, step.Number, NowMs) { Data = result }
-                    : Failure(
-                        step.Number,
-                        $"The result has {result.Length} bytes; expected at most "
-                            + $"{WorkflowLimits.ResultBytesMax}."
-                    );
+            while (true)
+            {
+                if (IsEnding)
+                {
+                    _abandoned?.Cancel();
+                }
+
+                var isReady = !IsEnding && _run.HasReadySteps;
+                var mayStart = isReady && !IsLate;
+                if (!mayStart && _running == 0)
+                {
+                    return !isReady && !isInterrupted;
+                }
+
+                while (_mustSave && !IsEnding)
+                {
+                    Save();
+                    await CheckpointAsync();
+                }
+
+                if (mayStart)
+                {
+                    StartSteps();
+                }
+
+                for (var end = await NextEndAsync(); end is not null; end = TakeEnd())
+                {
+                    Failpoints.Pass(Failpoint.StepRan);
+                    isInterrupted |= !await RecordAsync(end);
+                }
+            }
+        }
+        finally
+        {
+            // After a failed commit, the message runs again. No step may still be running then.
+            while (_running > 0)
+            {
+                _abandoned?.Cancel();
+                if (await NextEndAsync() is { Sql: { } scope })
+                {
+                    await scope.ReleaseAsync();
+                }
+            }
+
+            _abandoned?.Dispose();
+        }
+    }
+
+    private void StartSteps()
+    {
+        _abandoned ??= CancellationTokenSource.CreateLinkedTokenSource(context.InterruptToken);
+        while (_run.TakeReadyStep() is { } step)
+        {
+            _running++;
+            var scope = new StepScope(context, isOfStep: true);
+            var usesSql = definition.UsesSql(step.Item.Name);
+            _ = ExecuteAsync(step, scope, usesSql, _abandoned.Token);
+            if (!usesSql && scope.Transaction is not null)
+            {
+                // The next step could block this thread until the connection of this one is free.
+                return;
+            }
+        }
+    }
+
+    private async Task ExecuteAsync(
+        OpenStep step,
+        StepScope scope,
+        bool usesSql,
+        CancellationToken ct
+    )
+    {
+        HistoryItem outcome;
+        var hasChangedRows = false;
+        try
+        {
+            scope.Enter();
+            if (usesSql)
+            {
+                await scope.ConnectAsync(ct);
+            }
+
+            outcome = OutcomeOf(step, await TurnScheduler.Apart(() => step.Code!(ct)));
+            if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
+            {
+                definition.AddSqlStep(step.Item.Name);
+                hasChangedRows = await transaction.CompleteAsync();
+                if (transaction.Failure is { } failure)
+                {
+                    throw new InvocationRefusedException(failure.Status, failure.Reason);
+                }
+            }
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            outcome = OutcomeOf(step, failure);
+            (outcome, hasChangedRows) = (OutcomeOf(step, failure), false);
         }
 
-        Ended(outcome);
-    }
-
-    private void Ended(HistoryItem outcome)
-    {
-        lock (_lock)
+        if (!hasChangedRows)
         {
-            _outcomes.Add(outcome);
+            await scope.ReleaseAsync();
         }
 
-        _signal?.TrySetResult();
+        Ended(new StepEnd(outcome, hasChangedRows ? scope : null));
     }
 
-    /// <summary>Waits until at least one step has ended, and returns the outcomes.</summary>
-    private async ValueTask<List<HistoryItem>> EndedAsync()
+    /// <summary>
+    /// Passes the outcome of a step to the code. Returns false if the step must run again, because the node
+    /// has cancelled it.
+    /// </summary>
+    private async ValueTask<bool> RecordAsync(StepEnd end)
     {
-        while (true)
+        if (end.Outcome.Kind != HistoryKind.Completed && Stops.IsCancellationRequested)
         {
-            Task ended;
-            lock (_lock)
+            return false;
+        }
+
+        var outcome = Fit(end.Outcome, _run.Bytes);
+        if (end.Sql is not { } scope)
+        {
+            _mustSave = true;
+            _run.Add(outcome);
+            return true;
+        }
+
+        try
+        {
+            // The result must be the first item of the commit that contains the transaction.
+            while (_saved < _history.Count)
             {
-                if (_outcomes.Count > 0)
-                {
-                    var outcomes = _outcomes;
-                    _outcomes = [];
-                    return outcomes;
-                }
-
-                _signal = new TaskCompletionSource();
-                ended = _signal.Task;
+                Save();
+                await CheckpointAsync();
             }
 
-            await ended;
+            _run.Add(outcome);
+            Save();
+            await CheckpointAsync(outcome.Kind == HistoryKind.Completed ? scope.Transaction : null);
+            return true;
+        }
+        finally
+        {
+            await scope.ReleaseAsync();
         }
     }
+
+    private void Ended(StepEnd end)
+    {
+        TaskCompletionSource? signal;
+        lock (_ended)
+        {
+            _ended.Enqueue(end);
+            (signal, _signal) = (_signal, null);
+        }
+
+        signal?.SetResult();
+    }
+
+    /// <summary>Returns a step that has ended. Null if there is none.</summary>
+    private StepEnd? TakeEnd()
+    {
+        lock (_ended)
+        {
+            if (!_ended.TryDequeue(out var end))
+            {
+                return null;
+            }
+
+            _running--;
+            return end;
+        }
+    }
+
+    /// <summary>Waits until a step has ended.</summary>
+    private async ValueTask<StepEnd?> NextEndAsync()
+    {
+        Task ended;
+        lock (_ended)
+        {
+            ended = _ended.Count > 0 ? Task.CompletedTask : (_signal = new()).Task;
+        }
+
+        await ended;
+        return TakeEnd();
+    }
+
+    private HistoryItem OutcomeOf(OpenStep step, byte[] result) =>
+        result.Length <= WorkflowLimits.ResultBytesMax
+            ? new HistoryItem(HistoryKind.Completed, step.Number, NowMs) { Data = result }
+            : Failure(
+                step.Number,
+                $"The result has {result.Length} bytes; expected at most {WorkflowLimits.ResultBytesMax}."
+            );
 
     private HistoryItem OutcomeOf(OpenStep step, Exception failure)
     {
@@ -226,13 +234,12 @@ internal sealed partial class WorkflowTurn
 
         var error =
             failure is InvocationRefusedException refused ? ErrorClasses.Of(refused.Status)
-            : failure is OperationCanceledException && deadline.IsCancellationRequested
-                ? ErrorClass.TimedOut
+            : failure is OperationCanceledException && context.DeadlineFired ? ErrorClass.TimedOut
             : ErrorClass.Failed;
         var attempts = step.FailedAttempts + 1;
         if (
             attempts >= step.AttemptsMax
-            || _host.Retries.After(attempts, call.Function.Retry, error) is not { } wait
+            || _host.Retries.After(attempts, _call.Function.Retry, error) is not { } wait
         )
         {
             return Failure(step.Number, text);
@@ -251,114 +258,10 @@ internal sealed partial class WorkflowTurn
             Data = Encoding.UTF8.GetBytes(WorkflowLimits.Cut(text)),
         };
 
-    /// <summary>
-    /// Adds the messages and writes of an item of the history to the commit: those that the code has
-    /// requested, and the message that ends a pause, a timeout or the delay of a retry.
-    /// </summary>
-    private void AddEffects(HistoryItem item)
-    {
-        if (item.IsStep && _effects.Remove(item.Step, out var effects))
-        {
-            _batch.Append(effects);
-        }
-
-        if (item.DueMs != 0 && !_run.IsOver && _run.Open.Any(step => step.Number == item.Step))
-        {
-            // The time of the item is in the future if the clock was set back.
-            SendSelf(
-                new WorkflowInput(WorkflowInputKind.Timer, item.Step),
-                TimeSpan.FromMilliseconds(Math.Max(1, item.DueMs - Math.Max(NowMs, item.TimeMs)))
-            );
-        }
-    }
-
-    private void Wake() =>
-        SendSelf(new WorkflowInput(WorkflowInputKind.Wake), TimeSpan.FromMilliseconds(1));
-
-    private void SendSelf(WorkflowInput message, TimeSpan delay) =>
-        _batch.Add(
-            new Message(
-                Address,
-                default,
-                new MessageOptions
-                {
-                    OrderingKey = _id,
-                    Delay = delay < MessageLimits.DelayMax ? delay : MessageLimits.DelayMax,
-                }
-            )
-            {
-                Home = call.Home,
-                Request = message.Encode(),
-                IsOfWorkflow = true,
-            }
-        );
-
-    private Message MessageOf(
-        FunctionAddress target,
-        byte[] payload,
-        bool isJson,
-        long step,
-        string? child
-    )
-    {
-        var caller = new ReplyAddress(Address, call.Home.Number, _id, step);
-        return child is null
-            ? new Message(target, payload, MessageOptions.Default)
-            {
-                Home = target.App == Address.App ? call.Home : null,
-                Job = new JobTag("", Caller: caller),
-                IsOfWorkflow = true,
-
-                // A string parameter gets the text without its quotation marks.
-                Flags =
-                    isJson && payload is [(byte)'"', ..] ? EventFlags.JsonRequest : EventFlags.None,
-            }
-            : new Message(target, payload, new MessageOptions { OrderingKey = child })
-            {
-                Request = new WorkflowInput(
-                    WorkflowInputKind.Start,
-                    Type: caller.ToString()
-                ).Encode(),
-                IsOfWorkflow = true,
-            };
-    }
-
-    private string ChildId(long step)
-    {
-        var id = $"{_id}-child-{step}";
-        return WorkflowLimits.RefuseId(id) is null ? id : _host.Records.NewKey();
-    }
-
-    private void Reply(
-        ReplyAddress parent,
-        WorkflowInputKind kind,
-        string? type,
-        ReadOnlyMemory<byte> payload
-    ) =>
-        _batch.Add(
-            new Message(parent.Workflow, payload, new MessageOptions { OrderingKey = parent.Id })
-            {
-                Home = parent.Home,
-                Request = new WorkflowInput(kind, parent.Step, Type: type).Encode(),
-                IsOfWorkflow = true,
-            }
-        );
-
-    /// <summary>Sends the message of a call. If it cannot be sent, the call fails.</summary>
-    private void TrySend(Message message, long step)
-    {
-        var batch = new KvBatch();
-        batch.Add(message);
-        try
-        {
-            _host.Demand(batch);
-            _effects.Add(step, batch);
-            _mustSave = true;
-        }
-        catch (InvocationRefusedException refused)
-        {
-            _running++;
-            Ended(Failure(step, refused.Message));
-        }
-    }
+    /// <summary>The end of an attempt of a step.</summary>
+    /// <param name="Outcome">Result or error of the attempt.</param>
+    /// <param name="Sql">
+    /// Services whose database transaction must be committed with the result. Null if there is none.
+    /// </param>
+    private sealed record StepEnd(HistoryItem Outcome, StepScope? Sql = null);
 }

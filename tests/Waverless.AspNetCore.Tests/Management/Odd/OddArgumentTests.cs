@@ -85,9 +85,11 @@ public sealed partial class OddArgumentTests
                 var value in NextValues().Where(value => value.Trim().Length > 0 && value[0] != '.')
             )
             {
-                // The server itself rejects paths with a null character.
+                // The server itself rejects paths with a null character, or with more than 8 KiB.
+                var lengthMax = 6_000 / Math.Max(1, Segment().Count(operation.Path));
                 var segment = Uri.EscapeDataString(
-                    value.Replace("\0", "", StringComparison.Ordinal)
+                    value[..Math.Min(value.Length, lengthMax)]
+                        .Replace("\0", "", StringComparison.Ordinal)
                 );
                 var path = Segment().Replace(operation.Path, segment);
                 wrong.AddRange(await AskAsync(node, operation, path));

@@ -1,0 +1,118 @@
+using System.Buffers;
+using System.Text;
+using Waverless.Binary;
+
+namespace Waverless.Workflows;
+
+/// <summary>A stored part of a workflow's history. Items can be appended.</summary>
+/// <remarks>
+/// Format: version (1 byte), flags (1 byte), then entries that begin with their kind (1 byte). Kind 0 is the
+/// id of the event during which the following items were added. All other kinds are items. Texts and data
+/// have their length as a prefix. All numbers are LEB128.
+/// </remarks>
+internal sealed class HistoryRecord
+{
+    private const byte Version = 1;
+    private const byte CauseKind = 0;
+    private const int HeaderBytes = 2;
+
+    private readonly ArrayBufferWriter<byte> _bytes;
+    private string? _cause;
+
+    /// <param name="isWaiting">Whether the items are inputs that the code has not received yet.</param>
+    public HistoryRecord(bool isWaiting)
+        : this(new ArrayBufferWriter<byte>(256)) =>
+        _bytes.Write([Version, isWaiting ? (byte)1 : (byte)0]);
+
+    private HistoryRecord(ArrayBufferWriter<byte> bytes) => _bytes = bytes;
+
+    /// <summary>Whether the items are inputs that the code has not received yet.</summary>
+    public bool IsWaiting => Bytes[1] != 0;
+
+    public ReadOnlySpan<byte> Bytes => _bytes.WrittenSpan;
+
+    /// <summary>Adds an item.</summary>
+    /// <param name="cause">Id of the event during which the item is added.</param>
+    /// <param name="item">The item.</param>
+    public void Append(string cause, HistoryItem item)
+    {
+        if (cause != _cause)
+        {
+            _cause = cause;
+            _bytes.Write([CauseKind]);
+            Write(cause);
+        }
+
+        _bytes.Write([(byte)item.Kind]);
+        Write((ulong)item.Step);
+        Write((ulong)item.TimeMs);
+        Write((ulong)item.DueMs);
+        Write(item.Name);
+        Write(item.Type ?? "");
+        Write((ulong)item.Data.Length);
+        _bytes.Write(item.Data.Span);
+    }
+
+    /// <summary>Decodes a record. Null if the bytes are malformed.</summary>
+    /// <param name="stored">The bytes. The data of the items refers to them.</param>
+    /// <param name="items">Receives the items.</param>
+    /// <param name="causes">Receives the ids of the events.</param>
+    public static HistoryRecord? Decode(
+        ReadOnlyMemory<byte> stored,
+        List<HistoryItem> items,
+        HashSet<string> causes
+    )
+    {
+        if (stored.Length < HeaderBytes || stored.Span[0] != Version)
+        {
+            return null;
+        }
+
+        var rest = stored.Span[HeaderBytes..];
+        while (!rest.IsEmpty)
+        {
+            var kind = rest[0];
+            rest = rest[1..];
+            if (kind == CauseKind && Leb128.TryReadBytes(ref rest, out var cause))
+            {
+                causes.Add(Encoding.UTF8.GetString(cause));
+            }
+            else if (
+                kind != CauseKind
+                && Leb128.TryRead(ref rest, out var step)
+                && Leb128.TryRead(ref rest, out var timeMs)
+                && Leb128.TryRead(ref rest, out var dueMs)
+                && Leb128.TryReadBytes(ref rest, out var name)
+                && Leb128.TryReadBytes(ref rest, out var type)
+                && Leb128.TryReadBytes(ref rest, out var data)
+            )
+            {
+                items.Add(
+                    new HistoryItem((HistoryKind)kind, (long)step, (long)timeMs)
+                    {
+                        DueMs = (long)dueMs,
+                        Name = Encoding.UTF8.GetString(name),
+                        Type = type.IsEmpty ? null : Encoding.UTF8.GetString(type),
+                        Data = stored.Slice(stored.Length - rest.Length - data.Length, data.Length),
+                    }
+                );
+            }
+            else
+            {
+                return null;
+            }
+        }
+
+        var bytes = new ArrayBufferWriter<byte>(stored.Length + 128);
+        bytes.Write(stored.Span);
+        return new HistoryRecord(bytes);
+    }
+
+    private void Write(string text)
+    {
+        Write((ulong)Encoding.UTF8.GetByteCount(text));
+        Encoding.UTF8.GetBytes(text, _bytes);
+    }
+
+    private void Write(ulong number) => _bytes.Advance(Leb128.Write(_bytes.GetSpan(10), number));
+}

@@ -1,0 +1,101 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Kv.Logs;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Workflows;
+
+/// <summary>
+/// The services of one attempt of a step, or of the workflow's own code during one turn. The service scope
+/// is created on first use. Thread-safe.
+/// </summary>
+/// <param name="context">The invocation.</param>
+/// <param name="isOfStep">Whether the scope belongs to a step. Only steps can have a database transaction.</param>
+internal sealed class StepScope(FunctionContext context, bool isOfStep)
+{
+    private static readonly AsyncLocal<StepScope?> Running = new();
+
+    private readonly Lock _lock = new();
+    private AsyncServiceScope? _scope;
+    private ITransactionScope? _database;
+    private bool _isReleased;
+
+    /// <summary>Whether code has requested services.</summary>
+    public bool IsUsed => _scope is not null;
+
+    /// <summary>Database transaction of the step. Null if the step has not requested one.</summary>
+    public ISharedTransaction? Transaction => _database?.Transaction;
+
+    /// <exception cref="InvalidOperationException">The step or turn has ended.</exception>
+    public IServiceProvider Services
+    {
+        get
+        {
+            lock (_lock)
+            {
+                if (_isReleased)
+                {
+                    throw new InvalidOperationException(
+                        $"Services of '{context.Address}' were requested after the end of their step."
+                    );
+                }
+
+                if (_scope is null)
+                {
+                    _scope = context.CreateScope();
+                    _database = isOfStep
+                        ? _scope.Value.ServiceProvider.GetService<ITransactionScope>()
+                        : null;
+                    _database?.Open(context);
+                }
+
+                return _scope.Value.ServiceProvider;
+            }
+        }
+    }
+
+    /// <summary>Returns the scope of the step that the calling code belongs to. Null if there is none.</summary>
+    public static StepScope? Of(FunctionContext invocation) =>
+        Running.Value is { } scope && scope.BelongsTo(invocation) ? scope : null;
+
+    /// <summary>Makes this the scope of the calling asynchronous method and of the code that it calls.</summary>
+    public void Enter() => Running.Value = this;
+
+    /// <summary>Connects to the database, so that the step does not block its thread to do so.</summary>
+    public ValueTask ConnectAsync(CancellationToken ct) =>
+        Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
+
+    /// <summary>Disposes the services. A transaction that was not committed is rolled back.</summary>
+    public async ValueTask ReleaseAsync()
+    {
+        lock (_lock)
+        {
+            if (_isReleased)
+            {
+                return;
+            }
+
+            _isReleased = true;
+        }
+
+        if (Transaction is { Idle.IsCompleted: false } committing)
+        {
+            // Closing the connection now could cancel a commit that waits for a standby.
+            _ = DisposeAfterAsync(committing.Idle);
+        }
+        else if (_scope is { } scope)
+        {
+            await context.DisposeScopeAsync(scope);
+        }
+    }
+
+    private bool BelongsTo(FunctionContext invocation) => invocation == context;
+
+    private async Task DisposeAfterAsync(Task idle)
+    {
+        await idle.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+        await context.DisposeScopeAsync(_scope!.Value);
+    }
+}

@@ -1,0 +1,73 @@
+namespace Waverless.Workflows;
+
+/// <summary>A workflow whose code has run to the end of its history.</summary>
+/// <param name="Records">The stored history.</param>
+/// <param name="Run">State of the code.</param>
+/// <param name="Context">Context that the code uses.</param>
+internal sealed record LoadedWorkflow(
+    WorkflowRecords Records,
+    WorkflowRun Run,
+    WorkflowContext Context
+);
+
+/// <summary>
+/// Keeps the recently continued workflows of a function in memory if their histories are long. Otherwise,
+/// each message would run the code with the whole history again. Thread-safe.
+/// </summary>
+/// <remarks>An entry can be outdated. Its user must compare it with the store.</remarks>
+/// <param name="cachedFrom">Number of items that a history must have to be kept.</param>
+internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.CachedFrom)
+{
+    /// <summary>Number of items from which running the code again takes longer than a commit.</summary>
+    public const int CachedFrom = 32;
+
+    /// <summary>Maximum number of workflows.</summary>
+    public const int WorkflowsMax = 1_000;
+
+    /// <summary>Maximum size of all histories in bytes.</summary>
+    public const int BytesMax = 32 * 1024 * 1024;
+
+    private readonly Dictionary<
+        string,
+        LinkedListNode<(string Id, LoadedWorkflow Workflow)>
+    > _byId = new(StringComparer.Ordinal);
+    private readonly LinkedList<(string Id, LoadedWorkflow Workflow)> _byAge = [];
+    private readonly Lock _lock = new();
+    private long _bytes;
+
+    /// <summary>Removes a workflow and returns it. Null if it is not in memory.</summary>
+    public LoadedWorkflow? Take(string id)
+    {
+        lock (_lock)
+        {
+            if (!_byId.Remove(id, out var node))
+            {
+                return null;
+            }
+
+            _byAge.Remove(node);
+            _bytes -= node.Value.Workflow.Records.Bytes;
+            return node.Value.Workflow;
+        }
+    }
+
+    /// <summary>Keeps a workflow if its history is long. Removes the oldest ones to make room.</summary>
+    public void Put(string id, LoadedWorkflow workflow)
+    {
+        if (workflow.Run.History.Count < cachedFrom)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            Take(id);
+            _byId.Add(id, _byAge.AddLast((id, workflow)));
+            _bytes += workflow.Records.Bytes;
+            while (_byId.Count > WorkflowsMax || _bytes > BytesMax)
+            {
+                Take(_byAge.First!.Value.Id);
+            }
+        }
+    }
+}

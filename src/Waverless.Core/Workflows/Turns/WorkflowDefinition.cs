@@ -1,0 +1,30 @@
+using System.Collections.Concurrent;
+
+namespace Waverless.Workflows;
+
+/// <summary>The code of a workflow, and the state that all its runs on a node share. Thread-safe.</summary>
+/// <param name="code">Code of the workflow.</param>
+/// <param name="cache">Workflows that are in memory.</param>
+internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
+{
+    /// <summary>Number of names of steps with SQL after which all are forgotten.</summary>
+    private const int SqlStepsKept = 1_000;
+
+    private readonly ConcurrentDictionary<string, bool> _sqlSteps = new(StringComparer.Ordinal);
+
+    public WorkflowCode Code => code;
+
+    public WorkflowCache Cache => cache;
+
+    /// <summary>Returns whether a step with this name has used a database transaction before.</summary>
+    public bool UsesSql(string step) => _sqlSteps.ContainsKey(step);
+
+    /// <summary>Records that a step has used a database transaction.</summary>
+    public void AddSqlStep(string step)
+    {
+        if (_sqlSteps.TryAdd(step, true) && _sqlSteps.Count > SqlStepsKept)
+        {
+            _sqlSteps.Clear();
+        }
+    }
+}

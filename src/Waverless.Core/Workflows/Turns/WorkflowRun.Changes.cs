@@ -1,0 +1,112 @@
+using System.Globalization;
+
+namespace Waverless.Workflows;
+
+/// <content>Handles code that has changed since the history was recorded.</content>
+internal sealed partial class WorkflowRun
+{
+    private readonly Dictionary<string, bool> _changes = new(StringComparer.Ordinal);
+    private int? _version;
+
+    /// <summary>Returns whether the workflow runs the changed code.</summary>
+    public bool HasChanged(string name)
+    {
+        DemandCurrent();
+        if (_changes.TryGetValue(name, out var isChanged))
+        {
+            return isChanged;
+        }
+
+        var at = _at;
+        while (
+            at < history.Count
+            && history[at] is { Kind: HistoryKind.Change } other
+            && other.Name != name
+        )
+        {
+            at++;
+        }
+
+        isChanged = at == history.Count || history[at].Kind == HistoryKind.Change;
+        if (isChanged)
+        {
+            while (_at < at)
+            {
+                Pass();
+            }
+
+            Begin(HistoryKind.Change, name);
+        }
+
+        _changes.Add(name, isChanged);
+        return isChanged;
+    }
+
+    /// <summary>
+    /// Returns the version with which the workflow began. Stops the workflow if the code lacks this version.
+    /// </summary>
+    public int VersionOf(int current, int oldest)
+    {
+        DemandCurrent();
+        if (_version is { } known)
+        {
+            return known;
+        }
+
+        var next = history.ElementAtOrDefault(_at);
+        var version = next switch
+        {
+            null => current,
+            { Kind: HistoryKind.Version } => int.Parse(next.Name, CultureInfo.InvariantCulture),
+            _ => 1,
+        };
+        if (version < oldest || version > current)
+        {
+            DivergedAt ??= _at;
+            Trouble ??=
+                $"The workflow began with version {version}, but the code has only the versions {oldest} "
+                + $"to {current}.";
+            version = current;
+        }
+        else if (next is null or { Kind: HistoryKind.Version })
+        {
+            Begin(HistoryKind.Version, version.ToString(CultureInfo.InvariantCulture));
+        }
+
+        _version = version;
+        return version;
+    }
+
+    /// <summary>Returns whether the code must begin an item of the history.</summary>
+    private static bool IsRequired(HistoryItem item) =>
+        item is { IsStep: true, Kind: not HistoryKind.Change };
+
+    /// <summary>
+    /// Moves past the marks of changes that were removed from the code. Returns the next item, or null at the
+    /// end of the history.
+    /// </summary>
+    private HistoryItem? SkipChanges()
+    {
+        while (_at < history.Count && history[_at].Kind == HistoryKind.Change)
+        {
+            Pass();
+        }
+
+        return _at < history.Count ? history[_at] : null;
+    }
+
+    /// <summary>Stops the workflow, because its code does not match the history.</summary>
+    /// <param name="instead">Description of what the code does.</param>
+    /// <param name="recordedAt">Position of the item that the code should begin. Null for the next one.</param>
+    private void Diverge(string instead, int? recordedAt = null)
+    {
+        var steps = history.Take(_at).Where(item => item.IsStep).TakeLast(3);
+        var before = string.Concat(steps.Select(step => $"{step}, "));
+        var recorded = history[recordedAt ?? _at] is { IsStep: true } item ? $"{item}" : "nothing";
+        DivergedAt = _at;
+        Trouble =
+            $"The code no longer matches the history at step {Steps + 1}. History: {before}{recorded}. "
+            + $"Code: {before}{instead}."
+            + (_undoing is null ? "" : $" The code has failed: {WorkflowLimits.Cut(_undoing)}");
+    }
+}

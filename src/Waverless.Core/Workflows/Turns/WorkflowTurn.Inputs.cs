@@ -1,0 +1,226 @@
+using System.Text;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <content>Converts the message of the turn to inputs for the code.</content>
+internal sealed partial class WorkflowTurn
+{
+    private ReadOnlyMemory<byte> Payload => _call.Event!.Payload;
+
+    private bool HasStarted =>
+        _history.Count > 0 || _records.Waiting.Exists(item => item.Kind == HistoryKind.Started);
+
+    private ReplyAddress? Parent =>
+        input.Type is { } text ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(text)) : null;
+
+    private Workflow NewStatus()
+    {
+        _isStatusOutdated = true;
+        return new Workflow
+        {
+            Id = _id,
+            Function = Address,
+            CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(_call.Event!.CreatedMs),
+            Parent = Parent,
+        };
+    }
+
+    /// <summary>Processes the message. Returns whether the code must run.</summary>
+    /// <param name="inputs">Inputs that the code has not received yet, including the waiting ones.</param>
+    /// <exception cref="InvocationRefusedException">The history has no room for an event.</exception>
+    private bool Receive(out List<HistoryItem> inputs)
+    {
+        inputs = [.. _records.Waiting];
+        if (_records.HasRecorded(_cause))
+        {
+            // An earlier attempt has recorded the message, and was interrupted afterwards.
+            return !_status.HasEnded && HasStarted;
+        }
+
+        switch (input.Kind)
+        {
+            case WorkflowInputKind.Start:
+                return Start(inputs);
+            case WorkflowInputKind.Rewind when HasStarted:
+                inputs = Rewind(inputs);
+                return true;
+            case WorkflowInputKind.Terminate:
+                End(WorkflowState.Terminated, Encoding.UTF8.GetString(Payload.Span), null);
+                return false;
+            case WorkflowInputKind.Cancel when !HasStarted:
+                End(WorkflowState.Cancelled, OpenStep.CancelledText, null);
+                return false;
+            case WorkflowInputKind.Timer when TimeLeft() is { } left:
+                // A pause can be longer than the delay of a message.
+                SendSelf(input, left);
+                return false;
+        }
+
+        var received = Received();
+        if (_status.HasEnded || !HasStarted)
+        {
+            // An event waits for the start. A late result is needed if the workflow is retried.
+            if (received is not null && Lifetime is not { Ticks: <= 0 })
+            {
+                _records.AppendWaiting(_cause, received);
+            }
+
+            return false;
+        }
+
+        if (received is not null)
+        {
+            inputs.Add(received);
+        }
+
+        return true;
+    }
+
+    /// <summary>Adds the input of the workflow. Returns false if there is a workflow with the same id.</summary>
+    private bool Start(List<HistoryItem> inputs)
+    {
+        if (HasStarted || _status.HasEnded)
+        {
+            if (Parent is { } parent)
+            {
+                var error = $"There is already a workflow '{_id}' of '{Address}'.";
+                Reply(parent, WorkflowInputKind.Failure, null, Encoding.UTF8.GetBytes(error));
+            }
+
+            return false;
+        }
+
+        inputs.Insert(0, new HistoryItem(HistoryKind.Started, 0, NowMs) { Data = Payload });
+        return true;
+    }
+
+    /// <summary>
+    /// Returns the remaining time if the message has covered only a part of a long pause. Otherwise null. The
+    /// message of a shorter pause is on time, also if the clock was set back.
+    /// </summary>
+    private TimeSpan? TimeLeft() =>
+        _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
+        && step.DueMs - step.TimeMs > MessageLimits.DelayMax.TotalMilliseconds
+        && step.DueMs > NowMs + EarlyMsMax
+            ? TimeSpan.FromMilliseconds(step.DueMs - NowMs)
+            : null;
+
+    /// <summary>Converts the message to an item of the history. Null if it only continues the code.</summary>
+    private HistoryItem? Received()
+    {
+        HistoryKind? kind = input.Kind switch
+        {
+            WorkflowInputKind.Result => HistoryKind.Completed,
+            WorkflowInputKind.Failure => HistoryKind.Failed,
+            WorkflowInputKind.Event => HistoryKind.Raised,
+            WorkflowInputKind.Timer => HistoryKind.Fired,
+            WorkflowInputKind.Cancel => HistoryKind.Cancelled,
+            _ => null,
+        };
+        if (kind == HistoryKind.Raised && _records.Bytes >= WorkflowLimits.StoredBytesMax)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.TooLarge,
+                $"The event '{input.Name}' was not passed to the workflow '{_id}', because its history has "
+                    + $"{_records.Bytes} bytes; expected less than {WorkflowLimits.StoredBytesMax}. The "
+                    + "workflow must receive its events and call ContinueAsNew."
+            );
+        }
+
+        return kind is { } known
+            ? Fit(
+                new HistoryItem(known, input.Step, NowMs)
+                {
+                    Name = input.Name,
+                    Type = known == HistoryKind.Completed ? input.Type : null,
+                    Data = Payload,
+                },
+                _records.Bytes
+            )
+            : null;
+    }
+
+    /// <summary>
+    /// Replaces the outcome of a step with a short error if the history is full. Only steps that run at the
+    /// same time or are retried can fill it this far.
+    /// </summary>
+    private HistoryItem Fit(HistoryItem outcome, long historyBytes)
+    {
+        const string Full = "The history of the workflow is full. Call ContinueAsNew earlier.";
+        var isLong = outcome.Kind == HistoryKind.Retrying || outcome.Data.Length > Full.Length;
+        return outcome.Step != 0 && isLong && historyBytes >= WorkflowLimits.StoredBytesMax
+            ? Failure(outcome.Step, Full)
+            : outcome;
+    }
+
+    /// <summary>
+    /// Removes a step and all later ones from the history, so that the code runs again from there. Returns
+    /// the inputs that the remaining steps have received later.
+    /// </summary>
+    private List<HistoryItem> Rewind(List<HistoryItem> waiting)
+    {
+        _status = _status with { State = WorkflowState.Running, EndedAt = null, Result = null };
+        _isStatusOutdated = true;
+        var cut =
+            input.Step == 0
+                ? Math.Min(1, _history.Count)
+                : _history.FindIndex(item => item.IsStep && item.Step == input.Step);
+        if (cut <= 0)
+        {
+            _records.Rewrite();
+            return waiting;
+        }
+
+        var kept = _history.GetRange(0, cut);
+        var steps = kept.Where(item => item.IsStep).Select(item => item.Step).ToHashSet();
+        var later = _history
+            .Skip(cut)
+            .Where(item =>
+                item.Kind == HistoryKind.Raised || (!item.IsStep && steps.Contains(item.Step))
+            );
+        if (!Payload.IsEmpty)
+        {
+            kept[0] = kept[0] with { Data = Payload };
+        }
+
+        List<HistoryItem> inputs = [.. later, .. waiting];
+        _status = _status with
+        {
+            LastStep = Math.Max(_status.LastStep, _history.Max(item => item.Step)),
+        };
+        _history = kept;
+        _saved = kept.Count;
+        _mustSave = true;
+        _records.RemoveAll();
+        kept.ForEach(item => _records.Append(_cause, item));
+        RestartPauses(kept.Concat(inputs));
+        return inputs;
+    }
+
+    /// <summary>
+    /// Sends the messages that end the unfinished pauses again, because a workflow that has ended drops them.
+    /// </summary>
+    private void RestartPauses(IEnumerable<HistoryItem> items)
+    {
+        var due = new SortedDictionary<long, HistoryItem>();
+        foreach (var item in items)
+        {
+            if (item.DueMs != 0)
+            {
+                due[item.Step] = item;
+            }
+            else
+            {
+                due.Remove(item.Step);
+            }
+        }
+
+        foreach (var pause in due.Values)
+        {
+            EndPause(pause);
+        }
+    }
+}
