@@ -19,6 +19,11 @@ if (args is ["history", var how, var data])
     return await HistoryServer.RunAsync(how, data);
 }
 
+if (args is ["waiting", var waiting, var store])
+{
+    return await WaitingNode.RunAsync(waiting, store);
+}
+
 var options = Options.Parse(args);
 if (options is null)
 {
@@ -62,6 +67,9 @@ IRow[] rows =
     ),
     new LongChainRow("longchain-disk", StorageDurability.Disk, "immediate", Bar.RatioAtMost(1.5)),
     new LongChainRow("longchain-atomic", StorageDurability.Process, "atomic", Bar.RatioAtMost(5)),
+    new WorkflowStepsRow(StorageDurability.Process),
+    new WorkflowStepsRow(StorageDurability.Disk),
+    new WaitingWorkflowsRow(),
     new PostgresCommitRow(),
     new PostgresRateRow(),
     new PostgresHopsRow(),

@@ -56,6 +56,20 @@ internal sealed class HopProbe
             ? commit.Result
             : commit.AsTask().ConfigureAwait(false).GetAwaiter().GetResult();
         Errors += result.IsCommitted ? 0 : 1;
+        return SinceStart(began, expected);
+    }
+
+    /// <summary>Returns the microseconds from the start of an action until the next landing.</summary>
+    public double UntilLanded(Action start)
+    {
+        var expected = Volatile.Read(ref _landings) + 1;
+        var began = Stopwatch.GetTimestamp();
+        start();
+        return SinceStart(began, expected);
+    }
+
+    private double SinceStart(long began, long expected)
+    {
         var wait = default(SpinWait);
         while (Volatile.Read(ref _landings) < expected)
         {
