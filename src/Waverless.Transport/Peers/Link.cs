@@ -129,7 +129,13 @@ internal sealed class Link
         Task<PostLane> opening;
         lock (_gate)
         {
-            opening = _posts ??= OpenPostsAsync();
+            // A failure to open the channel does not end the link, so the next message must try again.
+            if (_posts is null or { IsCompleted: true, IsCompletedSuccessfully: false })
+            {
+                _posts = OpenPostsAsync();
+            }
+
+            opening = _posts;
         }
 
         try
