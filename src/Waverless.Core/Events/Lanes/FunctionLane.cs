@@ -399,16 +399,22 @@ internal sealed class FunctionLane : IDisposable
         }
     }
 
-    /// <summary>Starts a drain if events are ready and no running drain takes them.</summary>
+    /// <summary>Starts a drain for each ready event, so that a slow one does not delay others.</summary>
     public void Wake()
     {
-        bool wake;
+        var drains = 0;
         lock (_lock)
         {
-            wake = NeedsDrain(returning: 0);
+            while (NeedsDrain(returning: drains))
+            {
+                drains++;
+            }
         }
 
-        Go(wake, read: false);
+        while (drains-- > 0)
+        {
+            StartDrain();
+        }
     }
 
     /// <summary>Ends the waiting time of the current batch window.</summary>
