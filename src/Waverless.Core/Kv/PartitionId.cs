@@ -17,6 +17,21 @@ public readonly record struct PartitionId(string App, int Number)
     /// </summary>
     internal const string MetadataApp = "_waverless";
 
+    /// <summary>
+    /// Returns a hash code that is the same in each process, so that a simulation enumerates partitions in
+    /// the same order whenever it runs.
+    /// </summary>
+    public override int GetHashCode()
+    {
+        var hash = 0;
+        foreach (var letter in App.AsSpan())
+        {
+            hash = (hash * 31) + letter;
+        }
+
+        return (hash * 257) + Number;
+    }
+
     /// <summary>Returns <c>app#number</c>, the format used in error messages and logs.</summary>
     public override string ToString() => $"{App}#{Number}";
 }
