@@ -1,8 +1,9 @@
 using System.Text;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Simulation;
+using Waverless.Simulation.Clusters;
 
 namespace Waverless.Workflows;
 
@@ -15,6 +16,7 @@ internal sealed class FlowSimulation
     private const string Function = "app/flow";
     private readonly Sim _sim;
     private readonly int _count;
+    private ILoadedApp? _loaded;
 
     public FlowSimulation(Sim sim, int count)
     {
@@ -121,22 +123,30 @@ internal sealed class FlowSimulation
         return InvocationResult.Completed();
     }
 
+    /// <summary>
+    /// Runs the workflow in the runtime for .NET functions. Its cache survives crashes and rejected commits,
+    /// so that it is often outdated.
+    /// </summary>
     private async ValueTask<InvocationResult> FlowAsync(ScriptCall call)
     {
-        var turn = new WorkflowTurn(
-            call.Invocation,
-            call.Host,
-            WorkflowInput.Of(call.Invocation.Event)!,
-            async (flow, _) =>
-            {
-                var result = await RunAsync(flow, flow.Id);
-                return InvocationResult.Completed(Encoding.UTF8.GetBytes(result));
-            },
-            () => throw new NotSupportedException(),
-            call.Cancellation,
-            call.Cancellation
-        );
-        return await turn.RunAsync();
+        if (_loaded is null)
+        {
+            var function = WorkflowFunction.Create(
+                Function,
+                async (flow, _) =>
+                    InvocationResult.Completed(
+                        Encoding.UTF8.GetBytes(await RunAsync(flow, flow.Id))
+                    ),
+                configure: null,
+                cachedFrom: 6
+            );
+            var functions = new ManagedFunctions([function], _ => 1);
+            _loaded = await functions
+                .Runtime(_sim.Time)
+                .LoadAsync(functions.Versions.Single(), default);
+        }
+
+        return await _loaded.InvokeAsync(call.Invocation, call.Host, call.Cancellation);
     }
 
     private async Task<string> RunAsync(WorkflowContext flow, string id)

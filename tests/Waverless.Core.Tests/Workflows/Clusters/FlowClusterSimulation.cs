@@ -45,7 +45,11 @@ internal sealed class FlowClusterSimulation
             SkewOf = _skews.GetValueOrDefault,
         };
         Outside = new FlowOutside(_sim);
-        _sim.Functions = node => new RandomFlows(seed, Outside, node, counters).Functions;
+
+        // Most histories are too short to stay in memory. With faults, most seeds therefore keep all.
+        var cachedFrom = hasFaults && seed % 4 != 0 ? 1 : WorkflowCache.CachedFrom;
+        _sim.Functions = node =>
+            new RandomFlows(seed, Outside, node, counters, cachedFrom).Functions;
     }
 
     /// <summary>The faults. Null if there are none.</summary>
@@ -71,7 +75,7 @@ internal sealed class FlowClusterSimulation
                 await DisturbAsync(Plan);
             }
 
-            await Task.WhenAll(starts);
+            await WithinAsync(Task.WhenAll(starts), "the start of the workflows");
             await EndedAsync();
             if (_sim.Database is not null)
             {
@@ -143,9 +147,9 @@ internal sealed class FlowClusterSimulation
         for (var id = Nodes + 1u; !_isOver; id++)
         {
             await PauseAsync(1);
-            await _sim.JoinAsync(id, weight: Nodes);
+            await WithinAsync(_sim.JoinAsync(id, weight: Nodes), $"the start of node {id}");
             await PauseAsync(2);
-            await LeaveAsync(_sim.Nodes[id]);
+            await WithinAsync(LeaveAsync(_sim.Nodes[id]), $"the departure of node {id}");
         }
     }
 
@@ -241,6 +245,13 @@ internal sealed class FlowClusterSimulation
 
     private Task<Workflow?> FindAsync(string id) =>
         Outside.TryAsync(async workflows => await workflows.FindAsync(Outside.Workflows[id], id));
+
+    private async Task WithinAsync(Task work, string what)
+    {
+        var first = await Task.WhenAny(work, _sim.Loop.DelayAsync(EndTimeout));
+        Assert.True(first == work, $"{what} has not ended within {EndTimeout}");
+        await work;
+    }
 
     private Task PauseAsync(double mean) =>
         _sim.Loop.DelayAsync(mean * 2 * _sim.Loop.Random.NextDouble());

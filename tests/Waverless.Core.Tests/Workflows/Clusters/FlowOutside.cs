@@ -11,6 +11,7 @@ internal sealed class FlowOutside(ClusterSim sim)
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, int> _places = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Guid> _keys = new(StringComparer.Ordinal);
     private readonly HashSet<string> _steps = new(StringComparer.Ordinal);
     private readonly HashSet<string> _failed = new(StringComparer.Ordinal);
     private int _tickets;
@@ -31,8 +32,15 @@ internal sealed class FlowOutside(ClusterSim sim)
     /// <param name="id">Id of the workflow.</param>
     /// <param name="name">Name of the step.</param>
     /// <param name="place">Position of the step in the workflow's code.</param>
-    public Task BeginStepAsync(ClusterSimNode node, string id, string name, int place)
+    /// <param name="key">Idempotency key, which must be the same in each run of the step.</param>
+    public Task BeginStepAsync(ClusterSimNode node, string id, string name, int place, Guid key)
     {
+        var step = $"{id} {place} {name}";
+        if (!_keys.TryAdd(step, key) && _keys[step] != key)
+        {
+            sim.Violations.Add($"step {place} of '{id}' ran again with another idempotency key");
+        }
+
         // A node that was suspended can begin a step that the next owner has already recorded.
         var latest = _places.GetValueOrDefault(id);
         if (place < latest && !node.HasHung)
@@ -43,7 +51,7 @@ internal sealed class FlowOutside(ClusterSim sim)
         }
 
         _places[id] = Math.Max(place, latest);
-        Repeated += _steps.Add($"{id} {place} {name} {_failed.Contains($"{id}_{place}")}") ? 0 : 1;
+        Repeated += _steps.Add($"{step} {_failed.Contains($"{id}_{place}")}") ? 0 : 1;
         Nodes.TryAdd(id, []);
         Nodes[id].Add(node.Id);
         return WorkAsync();

@@ -1,6 +1,9 @@
 using System.Globalization;
+using System.Text;
+using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -17,11 +20,13 @@ namespace Waverless.Workflows.Clusters;
 /// <param name="outside">Systems outside of the cluster, which the steps use.</param>
 /// <param name="node">Node that runs the code.</param>
 /// <param name="counters">Commit mode of the functions that count their calls.</param>
+/// <param name="cachedFrom">Number of items from which a history stays in memory.</param>
 internal sealed class RandomFlows(
     int seed,
     FlowOutside outside,
     ClusterSimNode node,
-    CommitMode counters
+    CommitMode counters,
+    int cachedFrom
 )
 {
     public const string Root = "flows/flow";
@@ -47,10 +52,16 @@ internal sealed class RandomFlows(
         [
             WorkflowFunction.Create(
                 $"{app}/flow",
-                RunAsync,
-                WebJson.TypeOf<int>(),
-                WebJson.TypeOf<string>(),
-                f => f.Writes("own_{}_{}").Sends($"{app}/count")
+                async (flow, input) =>
+                {
+                    var result = await RunAsync(flow, JsonSerializer.Deserialize<int>(input.Span));
+                    return InvocationResult.Completed(
+                        JsonSerializer.SerializeToUtf8Bytes(result),
+                        WebJson.MediaType
+                    );
+                },
+                f => f.Writes("own_{}_{}").Sends($"{app}/count"),
+                cachedFrom
             ),
             Counter(app),
             FunctionRegistration.ForDelegate(
@@ -141,7 +152,7 @@ internal sealed class RandomFlows(
                         .Set($"own_{name}", "1"u8)
                         .Enqueue(
                             "count",
-                            System.Text.Encoding.UTF8.GetBytes(name),
+                            Encoding.UTF8.GetBytes(name),
                             new MessageOptions { PartitionKey = flow.Id }
                         )
                 );
@@ -186,7 +197,7 @@ internal sealed class RandomFlows(
         return await flow.Call<int>(function, name);
     }
 
-    private static async Task<string> CatchAsync(Task<Invocations.InvocationResult> call)
+    private static async Task<string> CatchAsync(Task<InvocationResult> call)
     {
         try
         {
@@ -200,12 +211,12 @@ internal sealed class RandomFlows(
 
     private Task<int> StepAsync(WorkflowContext flow, string name, int place, Func<int> run)
     {
-        var id = flow.Id;
+        var (id, key) = (flow.Id, flow.NewGuid());
         return flow.Step(
             name,
             async () =>
             {
-                await outside.BeginStepAsync(node, id, name, place);
+                await outside.BeginStepAsync(node, id, name, place, key);
                 return run();
             }
         );
