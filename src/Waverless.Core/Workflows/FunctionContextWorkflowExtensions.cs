@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
@@ -113,13 +114,33 @@ public static class FunctionContextWorkflowExtensions
 
     private static async ValueTask<string> StartAsync(FunctionContext context, Message message)
     {
-        await CommitAsync(context, message);
-        return message.Options.OrderingKey!;
+        var id = message.Options.OrderingKey!;
+        var batch = new KvBatch();
+        if (message.Options.Delay > TimeSpan.Zero)
+        {
+            // Events and cancellations reach only workflows that have a status.
+            var announce = new WorkflowInput(WorkflowInputKind.Announce);
+            batch.Add(
+                message with
+                {
+                    Payload = default,
+                    Options = message.Options with { Delay = TimeSpan.Zero },
+                    Request = announce.Encode(),
+                }
+            );
+        }
+
+        await CommitAsync(context, message, batch);
+        return id;
     }
 
-    private static async ValueTask CommitAsync(FunctionContext context, Message message)
+    private static async ValueTask CommitAsync(
+        FunctionContext context,
+        Message message,
+        KvBatch? batch = null
+    )
     {
-        var batch = new KvBatch();
+        batch ??= new KvBatch();
         batch.Add(message);
         var result = await context.CommitAsync(batch);
         if (!result.IsCommitted)

@@ -84,8 +84,8 @@ public interface IWorkflows
 
     /// <summary>
     /// Cancels a workflow. Everything that it waits for throws an
-    /// <see cref="OperationCanceledException"/>, and its compensations run. A step that is running ends
-    /// first.
+    /// <see cref="OperationCanceledException"/>, and its compensations run. Steps and calls that are
+    /// running end first, and child workflows are cancelled.
     /// </summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>

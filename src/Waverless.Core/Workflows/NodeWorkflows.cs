@@ -33,19 +33,9 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             input.ToArray(),
             options?.Delay ?? default
         );
-        var now = commits.Jobs.Now;
-        var status = new Workflow
-        {
-            Id = id,
-            Function = address,
-            CreatedAt = now,
-            ChangedAt = now,
-            WaitsFor = ["start"],
-        };
-        var key = WorkflowRecords.KeyOf(address.Function, id);
         var commit = new Commit();
-        commit.RequireAbsent(key, KeyArea.System);
-        commit.Put(key, WorkflowJson.Write(status), KeyArea.System);
+        commit.RequireAbsent(WorkflowRecords.KeyOf(address.Function, id), KeyArea.System);
+        WorkflowRecords.PutStarting(commit, address, id, commits.Jobs.Now);
         var result = await CommitAsync(message, commit, ct);
         return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
             ? id

@@ -48,11 +48,13 @@ public sealed partial class WorkflowContext
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Turn.Run.NowMs);
 
     /// <summary>
-    /// Random numbers that are the same whenever the code runs again. Not suitable for secrets.
+    /// Random numbers that are the same whenever the code runs again. Not suitable for secrets, and not
+    /// available in steps.
     /// </summary>
-    public Random Random => _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")));
+    public Random Random =>
+        _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")), Turn.Run);
 
-    /// <summary>Cancelled when the workflow is cancelled.</summary>
+    /// <summary>Cancelled when the workflow is cancelled and its calls have ended.</summary>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 
     /// <summary>Services of the host. Each attempt of a step has a scope of its own.</summary>
@@ -78,8 +80,10 @@ public sealed partial class WorkflowContext
     /// Returns a new id that is the same whenever the code runs again. Use it instead of
     /// <c>Guid.NewGuid</c>, for example as an idempotency key of another system.
     /// </summary>
+    /// <exception cref="InvalidOperationException">The caller is a step. Create the id before it.</exception>
     public Guid NewGuid()
     {
+        Turn.Run.DemandCurrent();
         var bytes = Seed($"guid {_guids++}").AsSpan(0, 16);
         bytes[6] = (byte)((bytes[6] & 0x0F) | 0x80);
         bytes[8] = (byte)((bytes[8] & 0x3F) | 0x80);
@@ -108,11 +112,7 @@ public sealed partial class WorkflowContext
     {
         ArgumentNullException.ThrowIfNull(run);
         var ended = await Here(
-            BeginStep(
-                name,
-                async ct => JsonSerializer.SerializeToUtf8Bytes(await run(ct), type),
-                options
-            )
+            BeginStep(name, async ct => Record(name, await run(ct), type), options)
         );
         return JsonSerializer.Deserialize(ended!.Data.Span, type)!;
     }
@@ -328,6 +328,21 @@ public sealed partial class WorkflowContext
                 $"'{function}' responded with the status {result.HttpStatus}: "
                     + WorkflowLimits.Cut(result.Text)
             );
+    }
+
+    /// <summary>Serializes the result of a step. If that fails, the step must not run again.</summary>
+    private static byte[] Record<T>(string step, T result, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(result, type);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new StepFailedException(
+                $"The step '{step}' has run, but its result cannot be stored as JSON: {failure.Message}"
+            );
+        }
     }
 
     private Task<HistoryItem?> BeginWait(

@@ -74,15 +74,16 @@ public sealed record WorkflowStep
             {
                 HistoryKind.Started => "start",
                 HistoryKind.Raised => "event",
-                HistoryKind.Cancelled => "cancel",
+                HistoryKind.Cancelled or HistoryKind.Abandoned => "cancel",
                 var other => other.ToString().ToLowerInvariant(),
             },
             Name = item.Name,
-            Child = item.Kind == HistoryKind.Call ? item.Type : null,
+            Child = item.Child,
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
-            Input = item.Data,
+            Input = item.IsRefused ? default : item.Data,
+            Error = item.IsRefused ? Encoding.UTF8.GetString(item.Data.Span) : null,
         };
 
     private static WorkflowStep With(WorkflowStep step, HistoryItem item) =>

@@ -144,8 +144,9 @@ public sealed class WorkflowFailureTests
         await flow.Host.RunUntilIdleAsync(Ct);
 
         Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync("p")).State);
-        Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync("p-child-1")).State);
-        Assert.Equal(["child", "parent"], log.Order());
+        var child = (await flow.Workflows.ReadHistoryAsync(FlowHost.Function, id, Ct))![1].Child!;
+        Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync(child)).State);
+        Assert.Equal(["child", "parent"], log);
         Assert.False(await flow.Workflows.CancelAsync(FlowHost.Function, id, Ct));
     }
 

@@ -159,7 +159,7 @@ public sealed class WorkflowTests
         var child = (await flow.Workflows.ReadHistoryAsync(FlowHost.Function, id, Ct))![1].Child!;
         await flow.RaiseAsync(child, "answer", "tea");
 
-        Assert.Equal("p-child-1", child);
+        Assert.StartsWith("p-child-1-", child);
         Assert.Equal("\"parent of tea\"", await flow.ResultAsync(id));
     }
 

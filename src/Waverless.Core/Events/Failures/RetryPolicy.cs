@@ -24,10 +24,19 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// Returns the delay after the given number of failed attempts, based on the class of the last
     /// error. Null if the event has no attempts left.
     /// </summary>
-    public TimeSpan? After(int failedAttempts, FunctionRetry retry, ErrorClass error)
+    /// <param name="failedAttempts">Number of failed attempts.</param>
+    /// <param name="retry">Retry settings of the function.</param>
+    /// <param name="error">Class of the last error.</param>
+    /// <param name="attempts">Maximum number of attempts. Null for that of the settings.</param>
+    public TimeSpan? After(
+        int failedAttempts,
+        FunctionRetry retry,
+        ErrorClass error,
+        int? attempts = null
+    )
     {
         var rule = retry.Of(error);
-        if (failedAttempts >= (rule.Attempts ?? attemptsMax))
+        if (failedAttempts >= (attempts ?? rule.Attempts ?? attemptsMax))
         {
             return null;
         }

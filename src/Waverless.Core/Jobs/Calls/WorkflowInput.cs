@@ -11,6 +11,9 @@ internal enum WorkflowInputKind
     /// <summary>Starts the workflow. The payload is its input.</summary>
     Start,
 
+    /// <summary>Creates the status of a workflow whose start is delayed.</summary>
+    Announce,
+
     /// <summary>Response of a called function or child workflow.</summary>
     Result,
 

@@ -36,6 +36,12 @@ internal sealed record Message(
     /// </summary>
     public bool IsOfWorkflow { get; init; }
 
+    /// <summary>
+    /// Whether the message answers the one that has started its sender. It returns to the depth of that
+    /// message's sender, so that the depth of a cascade does not limit the number of child workflows.
+    /// </summary>
+    public bool IsReply { get; init; }
+
     /// <summary>Tag of the job. Null if the message is not a job.</summary>
     public JobTag? Job { get; init; }
 

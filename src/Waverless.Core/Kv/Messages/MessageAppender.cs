@@ -59,7 +59,7 @@ internal readonly ref struct MessageAppender(
         var function = Encoding.UTF8.GetBytes(target.Function);
         var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
         var isDelayed = delayMs > 0;
-        var depth = isDelayed ? 0 : origin.Cascade.Depth + 1;
+        var depth = isDelayed ? 0 : Math.Max(0, origin.Cascade.Depth + (message.IsReply ? -1 : 1));
         var isTooDeep = depth > CascadeLimits.DepthMax;
         var state =
             isTooDeep ? EventState.Dead

@@ -388,13 +388,6 @@ public sealed partial class FunctionBuilder
         return this;
     }
 
-    /// <summary>Marks the function as a workflow, which messages start and continue.</summary>
-    internal FunctionBuilder Workflow()
-    {
-        _isWorkflow = true;
-        return OnMessage();
-    }
-
     internal FunctionManifest Build() => Declare().Manifest;
 
     internal FunctionDeclaration Declare()

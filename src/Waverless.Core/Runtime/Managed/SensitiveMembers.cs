@@ -13,11 +13,15 @@ namespace Waverless.Runtime.Managed;
 internal static class SensitiveMembers
 {
     /// <summary>Returns the declaration with the sensitive members of a JSON type.</summary>
-    public static FunctionDeclaration AddTo(FunctionDeclaration declaration, JsonTypeInfo type)
+    public static FunctionDeclaration AddTo(FunctionDeclaration declaration, JsonTypeInfo type) =>
+        Add(declaration, Of(type));
+
+    /// <summary>Returns the names of the sensitive members of a JSON type.</summary>
+    public static List<string> Of(JsonTypeInfo type)
     {
         var names = new List<string>();
         Find(type, names, []);
-        return Add(declaration, names);
+        return names;
     }
 
     /// <summary>

@@ -47,6 +47,11 @@ internal enum HistoryKind : byte
 
     /// <summary>Cancellation of the workflow.</summary>
     Cancelled = 38,
+
+    /// <summary>
+    /// Cancellation of a workflow whose code does not match its history. It replaces the rest of the history.
+    /// </summary>
+    Abandoned = 39,
 }
 
 /// <summary>A step of a workflow, or an input that its code has received.</summary>
@@ -57,6 +62,9 @@ internal enum HistoryKind : byte
 /// <param name="TimeMs">Time of the item in Unix milliseconds.</param>
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 {
+    /// <summary>Value of <see cref="Type"/> for a call that could not be sent. The data is the error.</summary>
+    public const string Refused = "/refused";
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -75,7 +83,14 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public bool IsStep => Kind < HistoryKind.Started;
 
     /// <summary>Whether the item is a step that ends when it begins.</summary>
-    public bool IsInstant => Kind is HistoryKind.Write or HistoryKind.Change or HistoryKind.Version;
+    public bool IsInstant =>
+        IsRefused || Kind is HistoryKind.Write or HistoryKind.Change or HistoryKind.Version;
+
+    /// <summary>Whether the item is a call that could not be sent.</summary>
+    public bool IsRefused => Kind == HistoryKind.Call && Type == Refused;
+
+    /// <summary>Id of the child workflow that the item has started. Null if there is none.</summary>
+    public string? Child => Kind == HistoryKind.Call && !IsRefused ? Type : null;
 
     /// <summary>Approximate size of the stored item in bytes.</summary>
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -37,6 +38,25 @@ internal sealed class WorkflowRecords(string function, string id)
     /// <summary>Returns the key of the record with the status of a workflow.</summary>
     public static byte[] KeyOf(string function, string id) =>
         Encoding.UTF8.GetBytes($"{Prefix}{function}/{id}/");
+
+    /// <summary>Adds the status of a workflow whose start is in the same commit.</summary>
+    public static void PutStarting(
+        Commit commit,
+        FunctionAddress function,
+        string id,
+        DateTimeOffset now
+    )
+    {
+        var status = new Workflow
+        {
+            Id = id,
+            Function = function,
+            CreatedAt = now,
+            ChangedAt = now,
+            WaitsFor = ["start"],
+        };
+        commit.Put(KeyOf(function.Function, id), WorkflowJson.Write(status), KeyArea.System);
+    }
 
     /// <summary>Reads the records. Returns the items that the code has received.</summary>
     /// <exception cref="InvocationRefusedException">The history is damaged.</exception>

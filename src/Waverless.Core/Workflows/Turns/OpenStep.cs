@@ -36,6 +36,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Reason why the last event was ignored. Null if none was.</summary>
     public string? Ignored { get; private set; }
 
+    /// <summary>Number of inputs that the code had received when the step began.</summary>
+    public int After { get; set; }
+
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
 

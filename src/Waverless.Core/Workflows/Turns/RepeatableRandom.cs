@@ -5,7 +5,7 @@ namespace Waverless.Workflows;
 /// <summary>
 /// Random numbers that depend only on the seed, in every version of .NET. The algorithm is SplitMix64.
 /// </summary>
-internal sealed class RepeatableRandom(ulong seed) : Random(0)
+internal sealed class RepeatableRandom(ulong seed, WorkflowRun run) : Random(0)
 {
     private ulong _state = seed;
 
@@ -52,6 +52,8 @@ internal sealed class RepeatableRandom(ulong seed) : Random(0)
 
     private ulong NextBits()
     {
+        // Recorded steps do not run again, so the numbers that they take would be returned twice.
+        run.DemandCurrent();
         _state += 0x9E3779B97F4A7C15;
         var bits = _state;
         bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9;

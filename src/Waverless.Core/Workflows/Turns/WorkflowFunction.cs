@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -40,7 +41,7 @@ internal static class WorkflowFunction
                             + $"{WorkflowLimits.ResultBytesMax}."
                     );
             },
-            configure
+            WithSensitive(configure, input, output)
         );
     }
 
@@ -62,7 +63,7 @@ internal static class WorkflowFunction
                 await code(flow, Read(payload, input));
                 return InvocationResult.Completed();
             },
-            configure
+            WithSensitive(configure, input)
         );
     }
 
@@ -87,11 +88,26 @@ internal static class WorkflowFunction
                     : StartAsync(context),
             builder =>
             {
+                // The history of the workflow already contains the payloads of its messages.
+                builder.History(HistoryMode.Metadata);
                 configure?.Invoke(builder);
                 builder.Workflow();
             }
         );
     }
+
+    private static Action<FunctionBuilder> WithSensitive(
+        Action<FunctionBuilder>? configure,
+        params JsonTypeInfo[] types
+    ) =>
+        builder =>
+        {
+            configure?.Invoke(builder);
+            if (types.SelectMany(SensitiveMembers.Of).ToArray() is { Length: > 0 } names)
+            {
+                builder.Sensitive(names);
+            }
+        };
 
     /// <summary>
     /// Starts a workflow because of a request, a written key, a timer or a plain message. The payload is the
@@ -100,13 +116,17 @@ internal static class WorkflowFunction
     private static async ValueTask<InvocationResult> StartAsync(FunctionContext context)
     {
         await context.BufferPayloadAsync();
-        var id = ((IWorkflowHost)context.Host).Records.NewKey();
+
+        // The caller must find the workflow at once, so its status is written in this partition and commit.
+        var host = (IWorkflowHost)context.Host;
+        var id = NewIdIn(context.Call.Home, host);
         var message = WorkflowMessage.Start(
             context.Address.ToString(),
             id,
             context.Payload.Bytes.ToArray()
         );
         var batch = new KvBatch();
+        WorkflowRecords.PutStarting(batch.Commit, context.Address, id, host.Records.Now);
         batch.Add(message with { IsOfWorkflow = true });
         await context.CommitAsync(batch);
         return InvocationResult.Completed(
@@ -116,6 +136,24 @@ internal static class WorkflowFunction
         {
             Head = new ResponseHead(202, []),
         };
+    }
+
+    /// <summary>Returns a new id of a workflow that is stored in the given partition.</summary>
+    private static string NewIdIn(PartitionId home, IWorkflowHost host)
+    {
+        var layout = host.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions;
+        while (true)
+        {
+            var id = host.Records.NewKey();
+            if (
+                layout is null
+                || home.Number >= layout.Count
+                || layout.PartitionOfValue(id) == home.Number
+            )
+            {
+                return id;
+            }
+        }
     }
 
     /// <summary>

@@ -56,7 +56,7 @@ internal sealed partial class WorkflowRun
         var next = history.ElementAtOrDefault(_at);
         var version = next switch
         {
-            null => current,
+            null or { Kind: HistoryKind.Abandoned } => current,
             { Kind: HistoryKind.Version } => int.Parse(next.Name, CultureInfo.InvariantCulture),
             _ => 1,
         };

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -10,11 +9,6 @@ namespace Waverless.Workflows;
 /// <param name="history">Steps and inputs so far. New ones are added.</param>
 /// <param name="lastStep">Highest number of a step that earlier histories have used.</param>
 /// <param name="code">Starts the code with its input.</param>
-[SuppressMessage(
-    "Design",
-    "CA1001:Types that own disposable fields should be disposable",
-    Justification = "The token source has neither a timer nor linked tokens."
-)]
 internal sealed partial class WorkflowRun(
     List<HistoryItem> history,
     long lastStep,
@@ -32,7 +26,6 @@ internal sealed partial class WorkflowRun(
     private readonly Dictionary<string, Queue<int>> _raised = new(StringComparer.Ordinal);
     private readonly Stack<Func<Task>> _compensations = new();
     private readonly TurnScheduler _scheduler = new();
-    private readonly CancellationTokenSource _cancellation = new();
 
     // Position of the next item of the history.
     private int _at;
@@ -73,7 +66,7 @@ internal sealed partial class WorkflowRun(
     public string? Error { get; private set; }
 
     /// <summary>Whether the workflow was cancelled.</summary>
-    public bool IsCancelled => _cancellation.IsCancellationRequested;
+    public bool IsCancelled { get; private set; }
 
     /// <summary>Reason why the code cannot continue. Null if it can.</summary>
     public string? Trouble { get; private set; }
@@ -86,11 +79,22 @@ internal sealed partial class WorkflowRun(
     /// <summary>Input with which the workflow starts again. Null if it does not.</summary>
     public ReadOnlyMemory<byte>? Next { get; set; }
 
-    /// <summary>Events that the code has not received.</summary>
+    /// <summary>Events and cancellations that the code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
-        _raised.Values.SelectMany(events => events).Order().Select(at => history[at]);
-
-    public CancellationToken Cancellation => _cancellation.Token;
+        _raised
+            .Values.SelectMany(events => events)
+            .Order()
+            .Select(at => history[at])
+            .Concat(
+                history
+                    .Skip(_at)
+                    .Where(item => item.Kind is HistoryKind.Raised or HistoryKind.Cancelled)
+            )
+            .Concat(
+                _isCancelRequested && !IsCancelled
+                    ? [new HistoryItem(HistoryKind.Cancelled, 0, NowMs)]
+                    : []
+            );
 
     /// <summary>Number of steps in the history.</summary>
     public int Steps { get; private set; }
@@ -124,6 +128,11 @@ internal sealed partial class WorkflowRun(
 
             Pass();
             _scheduler.Run(() => Receive(item));
+            if (_stopped is not null && _open.Count == 0 && !IsOver)
+            {
+                _scheduler.Run(Cancel);
+            }
+
             if (_scheduler.WasDisturbed)
             {
                 Trouble ??= Foreign;
@@ -163,6 +172,17 @@ internal sealed partial class WorkflowRun(
             return new OpenStep(new HistoryItem(kind, 0, 0));
         }
 
+        if (PassAbandoned())
+        {
+            RequestCancellation(abandonsCalls: true);
+        }
+
+        if (_stopped is not null && IsStopped(kind))
+        {
+            _stopped.Add(new OpenStep(new HistoryItem(kind, 0, 0)));
+            return _stopped[^1];
+        }
+
         // Also checked for recorded steps, so that the code gets the same exception whenever it runs.
         DemandRoom();
         var item = kind == HistoryKind.Change ? history.ElementAtOrDefault(_at) : SkipChanges();
@@ -183,7 +203,7 @@ internal sealed partial class WorkflowRun(
         var step = open?.Invoke(item) ?? new OpenStep(item);
         if (item.IsInstant)
         {
-            step.End(null);
+            step.End(item.IsRefused ? item with { Kind = HistoryKind.Failed } : null);
         }
         else if (kind == HistoryKind.Wait && TakeRaised(step) is { } raised)
         {
@@ -191,6 +211,7 @@ internal sealed partial class WorkflowRun(
         }
         else
         {
+            step.After = _at - Steps;
             _open.Add(step.Number, step);
             if (kind == HistoryKind.Step)
             {
@@ -225,7 +246,7 @@ internal sealed partial class WorkflowRun(
                 _ = RunAsync(item.Data);
                 break;
             case HistoryKind.Raised:
-                if (_open.Values.FirstOrDefault(step => IsWaitFor(step, item.Name)) is { } waiting)
+                if (WaitFor(item.Name) is { } waiting)
                 {
                     if (waiting.Accepts(item))
                     {
@@ -244,7 +265,10 @@ internal sealed partial class WorkflowRun(
 
                 break;
             case HistoryKind.Cancelled:
-                CancelAll();
+                RequestCancellation(abandonsCalls: false);
+                break;
+            case HistoryKind.Abandoned:
+                RequestCancellation(abandonsCalls: true);
                 break;
             default:
                 if (_open.TryGetValue(item.Step, out var step))
@@ -270,26 +294,14 @@ internal sealed partial class WorkflowRun(
             case HistoryKind.Fired:
                 End(step, null);
                 break;
+            case HistoryKind.Failed when _stopped is not null:
+                // The error is usually the cancellation of a child workflow.
+                _open.Remove(step.Number);
+                _stopped.Add(step);
+                break;
             default:
                 End(step, item);
                 break;
-        }
-    }
-
-    private void CancelAll()
-    {
-        if (IsCancelled || _undoing is not null)
-        {
-            return;
-        }
-
-        _cancellation.Cancel();
-        var steps = _open.Values.ToList();
-        _open.Clear();
-        _ready.Clear();
-        foreach (var step in steps)
-        {
-            Continue(step.Cancel);
         }
     }
 
@@ -324,6 +336,13 @@ internal sealed partial class WorkflowRun(
             error = Describe(failure);
         }
 
+        if (PassAbandoned() || (_isAbandoned && _stopped is not null))
+        {
+            (result, error) = (null, error ?? OpenStep.CancelledText);
+            IsCancelled = true;
+        }
+
+        _stopped = null;
         _undoing = error;
         _undoneFromBytes = Math.Max(Bytes, WorkflowLimits.HistoryBytesMax);
         while (error is not null && _compensations.TryPop(out var undo))
@@ -352,8 +371,14 @@ internal sealed partial class WorkflowRun(
             ? failure.Message
             : $"{failure.GetType().Name}: {failure.Message}";
 
-    private static bool IsWaitFor(OpenStep step, string name) =>
-        step.Item.Kind == HistoryKind.Wait && step.Item.Name == name;
+    /// <summary>
+    /// Returns the wait that receives an event. Newer waits come first, because the code may have abandoned
+    /// older ones with <c>Task.WhenAny</c>. Waits that began together are in their order.
+    /// </summary>
+    private OpenStep? WaitFor(string name) =>
+        _open
+            .Values.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
+            .MaxBy(step => step.After);
 
     private HistoryItem? TakeRaised(OpenStep wait)
     {
@@ -368,7 +393,8 @@ internal sealed partial class WorkflowRun(
         return null;
     }
 
-    private void DemandCurrent()
+    /// <summary>Throws if the calling code is not the workflow's own code.</summary>
+    public void DemandCurrent()
     {
         if (!IsCurrent)
         {

@@ -18,7 +18,8 @@ internal sealed partial class WorkflowTurn
 
     private Workflow NewStatus()
     {
-        _isStatusOutdated = true;
+        // Callers must find the workflow while its first step runs.
+        _mustSave = _isStatusOutdated = true;
         return new Workflow
         {
             Id = _id,
@@ -44,6 +45,9 @@ internal sealed partial class WorkflowTurn
         {
             case WorkflowInputKind.Start:
                 return Start(inputs);
+            case WorkflowInputKind.Announce:
+                Put(_status with { WaitsFor = ["start"] });
+                return false;
             case WorkflowInputKind.Rewind when HasStarted:
                 inputs = Rewind(inputs);
                 return true;

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
@@ -29,7 +30,13 @@ internal sealed partial class WorkflowTurn
                     _host.Catalog.TryFind(target.App, target.Function, out var found)
                     && found.Manifest.IsWorkflow;
                 var child = isWorkflow ? ChildId(item.Step) : null;
-                TrySend(MessageOf(target, payload, isJson, item.Step, child), item.Step);
+                var batch = new KvBatch();
+                batch.Add(MessageOf(target, payload, isJson, item.Step, child));
+                if (AddEffects(item.Step, batch) is { } error)
+                {
+                    return item with { Type = HistoryItem.Refused, Data = error };
+                }
+
                 return item with
                 {
                     Type = child,
@@ -48,21 +55,9 @@ internal sealed partial class WorkflowTurn
             "",
             item =>
             {
-                try
-                {
-                    _host.Demand(batch);
-                }
-                catch (InvocationRefusedException refused)
-                {
-                    // The code must get the same exception whenever it runs again.
-                    return item with { Data = Encoding.UTF8.GetBytes(refused.Message) };
-                }
-
                 var copy = new KvBatch();
                 copy.Append(batch);
-                _effects.Add(item.Step, copy);
-                _mustSave = true;
-                return item;
+                return AddEffects(item.Step, copy) is { } error ? item with { Data = error } : item;
             }
         );
         if (!step.Item.Data.IsEmpty)
@@ -75,19 +70,22 @@ internal sealed partial class WorkflowTurn
     /// <summary>
     /// Sends the cancellation to the child workflows. They can get it again if the node stops now.
     /// </summary>
-    private async ValueTask CancelChildrenAsync(HistoryItem cancellation)
+    private async ValueTask CancelChildrenAsync()
     {
-        foreach (var step in _run.Open)
+        var ended = _history.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
+        foreach (var call in _history)
         {
-            if (step.Item is not { Kind: HistoryKind.Call, Type: { } child })
+            if (call.Child is not { } child || ended.Contains(call.Step))
             {
                 continue;
             }
 
-            _batch.Add(
+            // A child that is not started yet gets the cancellation after its start.
+            var batch = _effects.GetValueOrDefault(call.Step, _batch);
+            batch.Add(
                 new Message(
-                    FunctionAddress.Parse(step.Item.Name),
-                    cancellation.Data,
+                    FunctionAddress.Parse(call.Name),
+                    default,
                     new MessageOptions { OrderingKey = child }
                 )
                 {
@@ -167,7 +165,9 @@ internal sealed partial class WorkflowTurn
 
     private string ChildId(long step)
     {
-        var id = $"{_id}-child-{step}";
+        // Workflows of different functions can have the same id, and call the same child.
+        var parent = SHA256.HashData(Encoding.UTF8.GetBytes(Address.ToString())).AsSpan(0, 3);
+        var id = $"{_id}-child-{step}-{Convert.ToHexStringLower(parent)}";
         return WorkflowLimits.RefuseId(id) is null ? id : _host.Records.NewKey();
     }
 
@@ -181,26 +181,29 @@ internal sealed partial class WorkflowTurn
             new Message(parent.Workflow, payload, new MessageOptions { OrderingKey = parent.Id })
             {
                 Home = parent.Home,
+                IsReply = true,
                 Request = new WorkflowInput(kind, parent.Step, Type: type).Encode(),
                 IsOfWorkflow = true,
             }
         );
 
-    /// <summary>Sends the message of a call. If it cannot be sent, the call fails.</summary>
-    private void TrySend(Message message, long step)
+    /// <summary>
+    /// Adds the messages and writes of a new step. Returns the error if they are not allowed, otherwise null.
+    /// The error must be recorded, because the code must get it whenever it runs again.
+    /// </summary>
+    private byte[]? AddEffects(long step, KvBatch batch)
     {
-        var batch = new KvBatch();
-        batch.Add(message);
         try
         {
             _host.Demand(batch);
-            _effects.Add(step, batch);
-            _mustSave = true;
         }
         catch (InvocationRefusedException refused)
         {
-            _running++;
-            Ended(new StepEnd(Failure(step, refused.Message)));
+            return Encoding.UTF8.GetBytes(WorkflowLimits.Cut(refused.Message));
         }
+
+        _effects.Add(step, batch);
+        _mustSave = true;
+        return null;
     }
 }

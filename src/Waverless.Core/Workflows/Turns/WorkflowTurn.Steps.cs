@@ -237,10 +237,8 @@ internal sealed partial class WorkflowTurn
             : failure is OperationCanceledException && context.DeadlineFired ? ErrorClass.TimedOut
             : ErrorClass.Failed;
         var attempts = step.FailedAttempts + 1;
-        if (
-            attempts >= step.AttemptsMax
-            || _host.Retries.After(attempts, _call.Function.Retry, error) is not { } wait
-        )
+        var retry = _call.Function.Retry;
+        if (_host.Retries.After(attempts, retry, error, step.AttemptsMax) is not { } wait)
         {
             return Failure(step.Number, text);
         }

@@ -110,7 +110,7 @@ internal sealed partial class WorkflowTurn(
         loaded = Resume(loaded);
         if (_run.DivergedAt is { } at && input.Kind == WorkflowInputKind.Cancel)
         {
-            loaded = ResumeBefore(at);
+            loaded = await AbandonAsync(at);
         }
 
         if (_run.Trouble is not null)
@@ -136,6 +136,7 @@ internal sealed partial class WorkflowTurn(
         input.Kind switch
         {
             WorkflowInputKind.Start => true,
+            WorkflowInputKind.Announce => status is null,
             WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
             WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
                 status is not null,
@@ -183,21 +184,20 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Removes the part of the history that does not match the code, so that the compensations of the steps
-    /// before can run.
+    /// Cancels a workflow whose code does not match its history. Removes the history from the difference on,
+    /// so that the compensations of the steps before can run.
     /// </summary>
-    private LoadedWorkflow ResumeBefore(int at)
+    private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
+        await CancelChildrenAsync();
         _status = _status with { LastStep = _run.LastStep };
-        _history = _history.GetRange(0, at);
+        _history = [.. _history.Take(at), new HistoryItem(HistoryKind.Abandoned, 0, NowMs)];
         var loaded = Resume(null);
         if (_run.Trouble is null)
         {
-            // The steps that the code has begun instead of the recorded ones must have no effects.
-            _effects.Clear();
             _records.RemoveAll();
             _saved = 0;
-            _isStatusOutdated = true;
+            _mustSave = _isStatusOutdated = true;
         }
 
         return loaded;
@@ -221,9 +221,9 @@ internal sealed partial class WorkflowTurn(
     /// <summary>Passes an input to the code, unless its step has already ended.</summary>
     private async ValueTask DeliverAsync(HistoryItem item)
     {
-        if (item.Kind == HistoryKind.Cancelled)
+        if (item.Kind == HistoryKind.Cancelled && _run.CanBeCancelled)
         {
-            await CancelChildrenAsync(item);
+            await CancelChildrenAsync();
         }
 
         if (item.Step == 0 || _run.IsOpen(item.Step))

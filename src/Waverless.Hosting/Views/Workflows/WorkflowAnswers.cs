@@ -1,12 +1,15 @@
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Waverless.Apps;
+using Waverless.Nodes;
 using Waverless.Views;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>Lists, shows and steers the workflows of all nodes for the management API.</summary>
-internal sealed class WorkflowAnswers(IWorkflows workflows)
+internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
 {
     private const string Expected =
         "app, function, state (running, needsAttention, succeeded, failed, cancelled or terminated), "
@@ -46,7 +49,13 @@ internal sealed class WorkflowAnswers(IWorkflows workflows)
             : ViewAnswer.Of(json =>
             {
                 WorkflowStatusJson.WriteMembers(json, workflow!);
-                WorkflowStatusJson.WriteHistory(json, workflow!, steps);
+                WorkflowStatusJson.WriteHistory(
+                    json,
+                    [.. steps.Select(step => Masked(step, function))],
+                    workflow!.Result is { } result
+                        ? Masked(result.Body, function)
+                        : default(ReadOnlyMemory<byte>?)
+                );
             });
     }
 
@@ -82,6 +91,24 @@ internal sealed class WorkflowAnswers(IWorkflows workflows)
             ? ViewAnswer.Of(json => json.WriteBoolean("accepted", isChanged))
             : Missing(function, id);
     }
+
+    /// <summary>Hides the sensitive fields of the workflow, and of the function that a step calls.</summary>
+    private WorkflowStep Masked(WorkflowStep step, string function)
+    {
+        var called = step.Kind == "call" ? step.Name : function;
+        return step with
+        {
+            Input = Masked(Masked(step.Input, function), called),
+            Result = Masked(Masked(step.Result, function), called),
+        };
+    }
+
+    private ReadOnlyMemory<byte> Masked(ReadOnlyMemory<byte> payload, string function) =>
+        FunctionAddress.TryParse(function, out var address)
+        && node.Catalog.Current.TryFind(address.App, address.Function, out var found)
+        && found.Sensitive is { } fields
+            ? fields.Apply(new ReadOnlySequence<byte>(payload), contentType: null, found: []).Bytes
+            : payload;
 
     private static ViewAnswer Missing(string function, string id) =>
         ViewAnswer.Refuse(

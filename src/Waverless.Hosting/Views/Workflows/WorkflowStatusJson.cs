@@ -38,8 +38,8 @@ internal static class WorkflowStatusJson
     /// <summary>Writes the history of a workflow and its result.</summary>
     public static void WriteHistory(
         Utf8JsonWriter json,
-        Workflow workflow,
-        IReadOnlyList<WorkflowStep> steps
+        IReadOnlyList<WorkflowStep> steps,
+        ReadOnlyMemory<byte>? result
     )
     {
         json.WriteStartArray("history");
@@ -51,9 +51,9 @@ internal static class WorkflowStatusJson
         }
 
         json.WriteEndArray();
-        if (workflow.Result is { } result)
+        if (result is { } body)
         {
-            json.WriteContent("result", result.Body.Span, mayBeJson: true);
+            json.WriteContent("result", body.Span, mayBeJson: true);
         }
     }
 

@@ -1,0 +1,47 @@
+using System.Net.Http.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Hosts;
+using Waverless.Functions;
+using Waverless.Workflows;
+
+namespace Waverless.AspNetCore.Management;
+
+/// <summary>What the management API shows of a workflow.</summary>
+public sealed class WorkflowViewTests
+{
+    private const string Api = "/_waverless/api/v1/";
+
+    [Fact]
+    public async Task Sensitive_fields_of_the_workflow_and_of_called_functions_are_hidden()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddWorkflow(
+                    "shop/join",
+                    async (WorkflowContext flow, Member member) =>
+                    {
+                        await flow.Call("charge", new Card($"card of {member.Name}"));
+                        return member.Password.Length;
+                    },
+                    f => f.Post()
+                )
+                .AddFunction("shop/charge", (Card card) => card)
+        );
+
+        using var started = await node.Client.PostAsJsonAsync(
+            "/shop/join",
+            new Member("ann", "secret")
+        );
+        var id = await started.Content.ReadAsStringAsync();
+        var ended = await node.Services.GetRequiredService<IWorkflows>().WaitAsync("shop/join", id);
+        var shown = await node.Client.GetStringAsync($"{Api}workflows/shop/join/{id}");
+
+        Assert.Equal("6", ended?.Result?.Text);
+        Assert.Contains("\"ann\"", shown);
+        Assert.DoesNotContain("secret", shown);
+        Assert.DoesNotContain("card of", shown);
+    }
+
+    private sealed record Member(string Name, [property: Sensitive] string Password);
+
+    private sealed record Card([property: Sensitive] string Number);
+}
