@@ -48,6 +48,7 @@ builder.Services.AddWaverless(waverless =>
     Clock.AddTo(waverless);
     Album.AddTo(waverless);
     Flows.AddTo(waverless);
+    Trip.AddTo(waverless);
 });
 
 await using var app = builder.Build();
@@ -80,6 +81,7 @@ app.MapPost(
     async (HttpRequest request, IWorkflows workflows) =>
         await Flows.StartAsync(await new StreamReader(request.Body).ReadToEndAsync(), workflows)
 );
+app.MapPost("/trip", Trip.RunAsync);
 app.MapGet("/dead", DeadLetters.ListAsync);
 await app.StartAsync();
 Console.WriteLine($"listens on {app.Urls.First()}");
