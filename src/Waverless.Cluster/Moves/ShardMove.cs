@@ -266,7 +266,10 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
+        // Read before the map. If the target has begun to leave, no earlier attempt can succeed any
+        // more, so the map then shows the final outcome.
         var store = parts.Follower.Store;
+        var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
         {
             throw new MoveFailedException("the metadata has no map");
@@ -286,6 +289,13 @@ internal sealed class ShardMove(
             return true;
         }
 
+        if (member is { Entry.State: not MemberEntry.Types.State.InService })
+        {
+            // An earlier attempt may have succeeded, and the target has given the shards to others.
+            parts.Homes.Learn(map);
+            throw new MoveFailedException($"node {to} has begun to leave during the move");
+        }
+
         foreach (var greeting in greetings)
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
@@ -299,7 +309,8 @@ internal sealed class ShardMove(
         }
 
         var next = map.With(shards, to);
-        var status = await store.ReplaceMapAsync(next, number, greetings, parts.Stopping);
+        (NodeId, ulong)? target = member is { } known ? (to, known.Number) : null;
+        var status = await store.ReplaceMapAsync(next, number, greetings, target, parts.Stopping);
         if (status == CommitStatus.Committed)
         {
             parts.Passed(MoveStep.MapChanged);

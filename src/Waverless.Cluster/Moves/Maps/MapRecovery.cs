@@ -78,7 +78,10 @@ internal sealed class MapRecovery(
                 return map;
             }
 
-            if (await store.ReplaceMapAsync(joined, found.Number, [], ct) == CommitStatus.Committed)
+            if (
+                await store.ReplaceMapAsync(joined, found.Number, [], null, ct)
+                == CommitStatus.Committed
+            )
             {
                 if (!joined.Homes.SequenceEqual(map.Homes) || own.Epoch > map.Epoch)
                 {

@@ -55,13 +55,15 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the map, if it is unchanged and the given nodes have not registered again.
+    /// Replaces the map, if it is unchanged, the given nodes have not registered again, and the
+    /// record of the node that gets shards is unchanged.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<CommitStatus> ReplaceMapAsync(
         PlacementMap map,
         ulong number,
         IEnumerable<(NodeId Node, ulong Number)> greetings,
+        (NodeId Node, ulong Number)? target,
         CancellationToken ct
     )
     {
@@ -70,6 +72,11 @@ internal sealed class MapStore(IKvStore store)
         foreach (var greeting in greetings)
         {
             batch.RequireRevision(MoveKeys.GreetingOf(greeting.Node), greeting.Number);
+        }
+
+        if (target is { } same)
+        {
+            batch.RequireRevision(MoveKeys.MemberOf(same.Node), same.Number);
         }
 
         return (await store.CommitAsync(batch.Set(key, MapCodec.Encode(map)), ct)).Status;

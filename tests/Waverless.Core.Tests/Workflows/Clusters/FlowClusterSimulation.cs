@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Moves;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
@@ -249,8 +250,27 @@ internal sealed class FlowClusterSimulation
     private async Task WithinAsync(Task work, string what)
     {
         var first = await Task.WhenAny(work, _sim.Loop.DelayAsync(EndTimeout));
-        Assert.True(first == work, $"{what} has not ended within {EndTimeout}");
+        if (first != work)
+        {
+            Assert.Fail(
+                $"{what} has not ended within {EndTimeout}. Last error: {Outside.LastError}\n"
+                    + string.Join('\n', _sim.Nodes.Values.Select(Describe))
+            );
+        }
+
         await work;
+    }
+
+    private static string Describe(ClusterSimNode node)
+    {
+        var cluster = node.Node.Cluster!;
+        var members = cluster.Members.Current.Members.Select(member =>
+            $"{member.Id} {member.State}"
+        );
+        var shares = cluster.Homes.Map.Homes.CountBy(home => home);
+        var closed = Enumerable.Range(0, Shards.Count).Count(cluster.Homes.IsClosed);
+        return $"node {node.Id}: ready {node.Node.IsReady}, epoch {cluster.Homes.Map.Epoch}, shards "
+            + $"{string.Join(' ', shares)}, {closed} closed, sees {string.Join(", ", members)}";
     }
 
     private Task PauseAsync(double mean) =>

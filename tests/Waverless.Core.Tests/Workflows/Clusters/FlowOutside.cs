@@ -25,6 +25,9 @@ internal sealed class FlowOutside(ClusterSim sim)
     /// <summary>Nodes on which each workflow has run steps, by id.</summary>
     public Dictionary<string, HashSet<uint>> Nodes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Error of the last failed request. Null if none has failed.</summary>
+    public string? LastError { get; private set; }
+
     public int NextTicket() => ++_tickets;
 
     /// <summary>Records that a step runs, and takes a random time.</summary>
@@ -99,6 +102,7 @@ internal sealed class FlowOutside(ClusterSim sim)
                         or OperationCanceledException
             )
         {
+            LastError = $"node {node.Id}: {failure.Message}";
             return default;
         }
     }
