@@ -7,7 +7,7 @@ namespace Waverless.Cli;
 public sealed class PackedToolTests(PackedTool packed)
 {
     [FullRunFact]
-    public async Task The_packed_tool_is_installed_and_makes_an_app_that_builds()
+    public async Task The_packed_tool_is_installed_makes_an_app_that_builds_and_runs_the_notes_application()
     {
         await packed.RunAsync("dotnet", "tool", "install", "Waverless.Cli", "--tool-path", "bin");
         var tool = Path.Combine(packed.Folder, "bin", "waverless");
@@ -17,5 +17,8 @@ public sealed class PackedToolTests(PackedTool packed)
         await packed.RunAsync("dotnet", "publish", "hello", "-o", "out/hello");
         Assert.True(File.Exists(Path.Combine(packed.Folder, "out", "hello", "app.dll")));
         Assert.True(File.Exists(Path.Combine(packed.Folder, "out", "hello", "app.yaml")));
+
+        var table = await packed.RunAsync(tool, "experiments", "--quick", "--only", "notes");
+        Assert.Contains("notes, 1 node, low", table, StringComparison.Ordinal);
     }
 }

@@ -36,6 +36,7 @@ public sealed class DependencyTests
         [
             "Waverless.AspNetCore",
             "Waverless.Functions",
+            "Waverless.Generators",
             "Waverless.Storage.Postgres",
         ],
     };

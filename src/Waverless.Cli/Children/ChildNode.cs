@@ -2,7 +2,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cli.Children.Cuts;
 using Waverless.Cli.Dev.Logs;
+using Waverless.Cli.Experiments.Clusters;
 using Waverless.Nodes;
+using Waverless.Scheduling;
 
 namespace Waverless.Cli.Children;
 
@@ -25,8 +27,14 @@ internal sealed class ChildNode(ParentProcess parent) : ILogSink
     /// </summary>
     public const string Trim = "trim";
 
+    /// <summary>Command that selects a scheduler by its name.</summary>
+    public const string Schedule = "schedule";
+
+    private bool _isQuiet;
+
     public async Task<ExitCode> RunAsync(NodeSettings settings, CancellationToken ct)
     {
+        _isQuiet = settings.IsQuiet;
         var network = new CutNetwork();
         await using var node = NodeHost.Build(settings, this, network);
         try
@@ -50,7 +58,13 @@ internal sealed class ChildNode(ParentProcess parent) : ILogSink
         return ExitCode.Ok;
     }
 
-    public void Add(LogEntry entry) => parent.Tell(ChildJson.Write(new ChildLine(Entry: entry)));
+    public void Add(LogEntry entry)
+    {
+        if (!_isQuiet || entry.Kind <= LogKind.Warning)
+        {
+            parent.Tell(ChildJson.Write(new ChildLine(Entry: entry)));
+        }
+    }
 
     private static async Task ObeyAsync(
         WebApplication node,
@@ -73,6 +87,10 @@ internal sealed class ChildNode(ParentProcess parent) : ILogSink
             case [Trim, var app]:
                 var apps = node.Services.GetRequiredService<Node>().Catalog.Current.Apps;
                 await apps[app].Loaded.TrimAsync(0, ct);
+                break;
+            case [Schedule, var name]:
+                var scheduler = node.Services.GetRequiredService<SchedulerCatalog>().Find(name);
+                node.Services.GetRequiredService<SelectedScheduler>().Select(scheduler);
                 break;
         }
     }

@@ -6,8 +6,13 @@ using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore;
 using Waverless.Cli.Children.Cuts;
 using Waverless.Cli.Dev.Logs;
+using Waverless.Cli.Experiments.Clusters;
+using Waverless.Cli.Experiments.Networks;
 using Waverless.Cli.Experiments.Workloads;
+using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
+using Waverless.Scheduling;
+using Waverless.Transport;
 
 namespace Waverless.Cli.Children;
 
@@ -45,7 +50,14 @@ internal static class NodeHost
         // The tool itself reports why a start failed.
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
         builder.Services.AddSingleton<IHostLifetime, ToolLifetime>();
-        if (network is not null)
+        if (settings.RelayPorts is { } ports)
+        {
+            builder.Services.AddSingleton<TransportLayer>(inner => new RelayedTransport(
+                inner,
+                ports
+            ));
+        }
+        else if (network is not null)
         {
             builder.Services.AddSingleton<TransportLayer>(network.Between);
         }
@@ -60,6 +72,11 @@ internal static class NodeHost
             if (settings.HasExperiments)
             {
                 DelegateWorkloads.Add(waverless);
+            }
+
+            if (settings.HasNotes)
+            {
+                AddNotes(waverless);
             }
 
             waverless.Configure(options =>
@@ -82,8 +99,22 @@ internal static class NodeHost
             // apps.
             options.LoopbackRole = ManagementRole.Deploy;
             options.DetailedErrors = true;
+            options.FunctionPolicy = settings.HasNotes ? NotesApp.Policy : null;
         });
         return app;
+    }
+
+    private static void AddNotes(IWaverlessBuilder waverless)
+    {
+        NotesApp.Add(waverless);
+        var scheduler = new SelectedScheduler();
+        waverless.Services.AddSingleton(scheduler).AddSingleton<IScheduler>(scheduler);
+        waverless.Configure(options =>
+        {
+            options.Scheduler = scheduler.Name;
+            // The relay forwards only TCP, and its results must be comparable with those of tc.
+            options.Transport = TransportKind.Tcp;
+        });
     }
 
     /// <summary>Ignores signals, because the tool handles them.</summary>

@@ -21,7 +21,9 @@ internal sealed class NodeProcess : IAsyncDisposable
     private NodeProcess(NodeSettings settings, ILogSink log)
     {
         (_settings, _log, Url) = (settings, log, new Uri(settings.Url));
-        _process = ToolProcess.Start(Hear, NodeCommand.Name);
+        _process = settings.NetworkNamespace is { } network
+            ? ToolProcess.StartIn(network, Hear, NodeCommand.Name)
+            : ToolProcess.Start(Hear, NodeCommand.Name);
     }
 
     /// <summary>HTTP address of the node.</summary>

@@ -27,4 +27,23 @@ internal sealed record NodeSettings
 
     /// <summary>Whether the node has the .NET delegates that experiments compare.</summary>
     public bool HasExperiments { get; init; }
+
+    /// <summary>
+    /// Whether the node runs the notes application. It then uses TCP, and its scheduler can be
+    /// changed while it runs.
+    /// </summary>
+    public bool HasNotes { get; init; }
+
+    /// <summary>Whether a child process sends only warnings and failures to the tool.</summary>
+    public bool IsQuiet { get; init; }
+
+    /// <summary>
+    /// For each node id, the port of the relay to that node. Null if nodes connect directly.
+    /// </summary>
+    public IReadOnlyDictionary<uint, int>? RelayPorts { get; init; }
+
+    /// <summary>
+    /// File of the network namespace in which the child process runs. Null for that of the tool.
+    /// </summary>
+    public string? NetworkNamespace { get; init; }
 }

@@ -34,9 +34,18 @@ internal sealed class ToolProcess : IAsyncDisposable
     /// <summary>Starts the tool.</summary>
     /// <param name="heard">Called for each line of output, one at a time.</param>
     /// <param name="arguments">Command-line arguments.</param>
-    public static ToolProcess Start(Action<string> heard, params ReadOnlySpan<string> arguments)
+    public static ToolProcess Start(Action<string> heard, params ReadOnlySpan<string> arguments) =>
+        Run(heard, CommandLine(arguments));
+
+    /// <summary>Starts the tool in a network namespace of Linux.</summary>
+    /// <param name="network">File of the namespace.</param>
+    /// <param name="heard">Called for each line of output, one at a time.</param>
+    /// <param name="command">Command of the tool.</param>
+    public static ToolProcess StartIn(string network, Action<string> heard, string command) =>
+        Run(heard, ["nsenter", $"--net={network}", .. CommandLine(command)]);
+
+    private static ToolProcess Run(Action<string> heard, string[] words)
     {
-        var words = CommandLine(arguments);
         var start = new ProcessStartInfo(words[0], words[1..])
         {
             RedirectStandardInput = true,

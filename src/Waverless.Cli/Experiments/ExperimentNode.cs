@@ -41,6 +41,7 @@ internal sealed class ExperimentNode : IAsyncDisposable
                 DataFolder = Path.Combine(data.Path, "node"),
                 Apps = AppsOf(kind, data.Path),
                 HasExperiments = kind == FunctionKind.Delegate,
+                IsQuiet = true,
             };
             var node = await NodeProcess.StartAsync(settings, log, ct);
             return new ExperimentNode(kind, data, node, time);

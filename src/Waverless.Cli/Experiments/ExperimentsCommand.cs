@@ -4,6 +4,8 @@ using Waverless.Cli.Bench.Load;
 using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Dev.Logs;
+using Waverless.Cli.Experiments.Clusters;
+using Waverless.Cli.Terminals;
 
 namespace Waverless.Cli.Experiments;
 
@@ -25,14 +27,32 @@ internal static class ExperimentsCommand
         Length = TimeSpan.FromSeconds(2),
     };
 
+    // The cluster has twelve runs, and is warmed up before the first one.
+    private static readonly LoadSettings WholeInCluster = new()
+    {
+        WarmUp = TimeSpan.FromSeconds(0.5),
+        Length = TimeSpan.FromSeconds(7),
+    };
+
+    private static readonly LoadSettings ShortInCluster = new()
+    {
+        WarmUp = TimeSpan.FromSeconds(0.2),
+        Length = TimeSpan.FromSeconds(1),
+    };
+
     private static readonly Option<bool> Quick = new("--quick")
     {
-        Description = "Takes less than a minute, but is less accurate",
+        Description = "Takes a fifth of the time, but is less accurate",
+    };
+
+    private static readonly Option<ExperimentPart[]> Only = new("--only")
+    {
+        Description = "Only this part of the experiments. May be repeated",
     };
 
     private static readonly Option<FunctionKind[]> Kinds = new("--runtime")
     {
-        Description = "Only this runtime. May be repeated",
+        Description = "Only this runtime, and without --only no other part. May be repeated",
     };
 
     private static readonly Option<string?> Out = new("--out")
@@ -41,31 +61,115 @@ internal static class ExperimentsCommand
         HelpName = "FILE.json",
     };
 
-    public static Command Create() =>
-        new ToolCommand(
+    public static Command Create()
+    {
+        var command = new ToolCommand(
             "experiments",
-            "Measures hello world, word count and longchain in each runtime on this machine",
+            "Compares the runtimes, and the schedulers of a cluster with a slow network, on this machine",
             "waverless experiments --quick",
-            "waverless experiments --out experiments.json"
+            "waverless experiments --out experiments.json",
+            "waverless experiments --only cluster --bandwidth 50mbit --delay 20ms"
         )
         {
             Quick,
+            Only,
             Kinds,
-            Out,
-        }.Does(RunAsync);
+        };
+        foreach (var option in ClusterOptions.All.Append(Out))
+        {
+            command.Add(option);
+        }
+
+        return command.Does(RunAsync);
+    }
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {
         var (time, load) = (run.Terminal.Time, run.Get(Quick) ? Short : Whole);
-        var kinds = run.Get(Kinds) is { Length: > 0 } chosen
-            ? chosen
-            : Enum.GetValues<FunctionKind>();
+        var cluster = new ClusterOptions(run);
+        var parts = PartsOf(run, cluster);
         if (run.Get(Out) is { } planned)
         {
             await ResultFiles.CheckAsync(run.Terminal.PathOf(planned), append: false, ct);
         }
 
-        await using var log = new LiveLog(run.Output, time);
+        // Created first, so that a failure does not discard the results of the other experiments.
+        await using var network = parts.Contains(ExperimentPart.Cluster)
+            ? await cluster.CreateNetworkAsync(run, ct)
+            : null;
+
+        // Standard output is reserved for the results, which a program may read as JSON.
+        var errors = run.Terminal with
+        {
+            Out = run.Terminal.Error,
+            IsInteractive = false,
+        };
+        await using var log = new LiveLog(new CommandOutput(errors, isJson: false), time);
+        var notes = new NotesExperiments(run.Terminal, log);
+        List<BenchRun> runs = [];
+        if (parts.Contains(ExperimentPart.Runtimes))
+        {
+            runs.AddRange(await CompareRuntimesAsync(run, load, log, ct));
+        }
+
+        if (parts.Contains(ExperimentPart.Notes))
+        {
+            runs.AddRange(await notes.RunSingleAsync(load, ct));
+        }
+
+        if (network is not null)
+        {
+            var each = run.Get(Quick) ? ShortInCluster : WholeInCluster;
+            runs.AddRange(await notes.RunClusterAsync(network, cluster.Schedulers, each, ct));
+        }
+
+        var file = new BenchFile
+        {
+            Title = "Waverless experiments",
+            Command = CommandOf(run) + cluster.Arguments,
+            Time = time.GetUtcNow(),
+            Machine = MachineFacts.Read(),
+            Runs = runs,
+        };
+        if (run.Get(Out) is { } path)
+        {
+            await ResultFiles.WriteAsync(run.Terminal.PathOf(path), file, append: false, ct);
+        }
+
+        ResultTable.Print(run.Output, file);
+        return runs.Any(one => one.Errors > 0) ? ExitCode.Failed : ExitCode.Ok;
+    }
+
+    /// <exception cref="ToolException">An option belongs to a part that does not run.</exception>
+    private static ExperimentPart[] PartsOf(CommandRun run, ClusterOptions cluster)
+    {
+        var hasRuntime = run.Get(Kinds) is { Length: > 0 };
+        var parts =
+            run.Get(Only) is { Length: > 0 } chosen ? chosen
+            : hasRuntime ? [ExperimentPart.Runtimes]
+            : Enum.GetValues<ExperimentPart>();
+        if (hasRuntime && !parts.Contains(ExperimentPart.Runtimes))
+        {
+            throw ToolException.Usage("--runtime has no effect here. Add '--only runtimes'.");
+        }
+
+        return cluster.Arguments.Length == 0 || parts.Contains(ExperimentPart.Cluster)
+            ? parts
+            : throw ToolException.Usage(
+                $"'{cluster.Arguments.TrimStart()}' has no effect here. Add '--only cluster'."
+            );
+    }
+
+    private static async Task<List<BenchRun>> CompareRuntimesAsync(
+        CommandRun run,
+        LoadSettings load,
+        ILogSink log,
+        CancellationToken ct
+    )
+    {
+        var kinds = run.Get(Kinds) is { Length: > 0 } chosen
+            ? chosen
+            : Enum.GetValues<FunctionKind>();
         List<BenchRun> runs = [];
         foreach (var kind in kinds)
         {
@@ -77,8 +181,8 @@ internal static class ExperimentsCommand
 
             await using var node = await ExperimentNode.StartAsync(
                 kind,
-                new Failures(log),
-                time,
+                log,
+                run.Terminal.Time,
                 ct
             );
             foreach (var experiment in ExperimentPlan.Of(kind))
@@ -93,39 +197,12 @@ internal static class ExperimentsCommand
             }
         }
 
-        var file = new BenchFile
-        {
-            Title = "Waverless experiments",
-            Command = CommandOf(run),
-            Time = time.GetUtcNow(),
-            Machine = MachineFacts.Read(),
-            Runs = runs,
-        };
-        if (run.Get(Out) is { } path)
-        {
-            await ResultFiles.WriteAsync(run.Terminal.PathOf(path), file, append: false, ct);
-        }
-
-        ResultTable.Print(run.Output, file);
-        return runs.Any(one => one.Errors > 0) ? ExitCode.Failed : ExitCode.Ok;
+        return runs;
     }
 
     private static string CommandOf(CommandRun run) =>
         "waverless experiments"
         + (run.Get(Quick) ? " --quick" : "")
+        + string.Concat((run.Get(Only) ?? []).Select(part => $" --only {part}".ToLowerInvariant()))
         + string.Concat((run.Get(Kinds) ?? []).Select(kind => $" --runtime {kind}"));
-
-    /// <summary>
-    /// Forwards only warnings and failures, because successful calls are measured and need no log.
-    /// </summary>
-    private sealed class Failures(ILogSink log) : ILogSink
-    {
-        public void Add(LogEntry entry)
-        {
-            if (entry.Kind <= LogKind.Warning)
-            {
-                log.Add(entry);
-            }
-        }
-    }
 }

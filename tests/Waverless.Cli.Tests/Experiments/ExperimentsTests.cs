@@ -27,9 +27,10 @@ public sealed class ExperimentsTests
             Assert.Equal(0, run.Errors);
         }
     }
+}
 
-    private sealed class Nowhere : ILogSink
-    {
-        public void Add(LogEntry entry) { }
-    }
+/// <summary>Discards the log of nodes.</summary>
+internal sealed class Nowhere : ILogSink
+{
+    public void Add(LogEntry entry) { }
 }

@@ -3,11 +3,11 @@ using System.Globalization;
 namespace Waverless.Cli.Bench.Costs;
 
 /// <summary>
-/// Reads the usage of a local process and its descendants from <c>/proc</c> on Linux. For a node,
+/// Reads the usage of local processes and their descendants from <c>/proc</c> on Linux. For a node,
 /// this includes the processes of its apps, even those that have ended.
 /// </summary>
-/// <param name="root">The id of the process.</param>
-internal sealed class ProcessUsage(int root) : IUsageSource
+/// <param name="roots">Ids of the processes.</param>
+internal sealed class ProcessUsage(params int[] roots) : IUsageSource
 {
     private const string Processes = "/proc";
 
@@ -26,7 +26,7 @@ internal sealed class ProcessUsage(int root) : IUsageSource
             .Select(ProcessFacts.Read)
             .OfType<ProcessFacts>()
             .ToDictionary(process => process.Id);
-        if (!all.ContainsKey(root))
+        if (!roots.All(all.ContainsKey))
         {
             return new(default(Usage?));
         }
@@ -46,7 +46,7 @@ internal sealed class ProcessUsage(int root) : IUsageSource
         // Process ids are reused while the list is read, so the parents may form a cycle.
         for (var steps = 0; steps < all.Count; steps++)
         {
-            if (process.Id == root)
+            if (roots.Contains(process.Id))
             {
                 return true;
             }

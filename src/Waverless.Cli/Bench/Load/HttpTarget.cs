@@ -6,15 +6,15 @@ using Waverless.Cli.Nodes;
 namespace Waverless.Cli.Bench.Load;
 
 /// <summary>Sends the same HTTP request repeatedly.</summary>
-internal sealed class HttpTarget : ILoadTarget, IDisposable
+internal sealed class HttpTarget(HttpCall call) : ILoadTarget, IDisposable
 {
-    private readonly HttpMessageInvoker _http;
-    private readonly HttpCall _call;
+    private readonly HttpMessageInvoker _http = CreateClient(null);
+    private readonly HttpCall _call = call;
 
-    public HttpTarget(HttpCall call)
-    {
-        _call = call;
-        _http = new HttpMessageInvoker(
+    /// <summary>Creates a client that adds as little as possible to the measured time.</summary>
+    /// <param name="server">Address to connect to. Null to use the address of each request.</param>
+    public static HttpMessageInvoker CreateClient(EndPoint? server) =>
+        new(
             new SocketsHttpHandler
             {
                 AllowAutoRedirect = false,
@@ -23,17 +23,20 @@ internal sealed class HttpTarget : ILoadTarget, IDisposable
                 ActivityHeadersPropagator = null,
                 AutomaticDecompression = DecompressionMethods.None,
                 PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
+                ConnectCallback = server is null ? null : (_, ct) => ConnectAsync(server, ct),
             }
         );
-    }
 
-    public async ValueTask<string?> CallAsync()
+    public ValueTask<string?> CallAsync() => CallAsync(_http, _call);
+
+    /// <inheritdoc cref="ILoadTarget.CallAsync"/>
+    public static async ValueTask<string?> CallAsync(HttpMessageInvoker http, HttpCall call)
     {
-        using var patience = new CancellationTokenSource(_call.Timeout);
+        using var patience = new CancellationTokenSource(call.Timeout);
         try
         {
-            using var request = _call.ToRequest();
-            using var response = await _http.SendAsync(request, patience.Token);
+            using var request = call.ToRequest();
+            using var response = await http.SendAsync(request, patience.Token);
             // The latency includes the time to receive the whole body.
             await response.Content.CopyToAsync(Stream.Null, patience.Token);
             return response.IsSuccessStatusCode
@@ -103,4 +106,22 @@ internal sealed class HttpTarget : ILoadTarget, IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static async ValueTask<Stream> ConnectAsync(EndPoint server, CancellationToken ct)
+    {
+        var socket =
+            server is IPEndPoint
+                ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
+                : new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(server, ct);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 }

@@ -68,7 +68,9 @@ internal static class ReportPage
     private static void WriteTable(TextWriter html, IReadOnlyList<BenchRun> runs)
     {
         html.WriteLine("<div class=\"wide\"><table><thead><tr>");
-        html.WriteLine(string.Concat(Columns.Select(column => $"<th>{Text(column)}</th>")));
+        var hasNetwork = runs.Any(run => run.NetworkBytesPerCall is not null);
+        var columns = hasNetwork ? [.. Columns, "network bytes per call"] : Columns;
+        html.WriteLine(string.Concat(columns.Select(column => $"<th>{Text(column)}</th>")));
         html.WriteLine("</tr></thead><tbody>");
         foreach (var run in runs)
         {
@@ -86,6 +88,7 @@ internal static class ReportPage
                 Figure.Of(run.Cost?.PerThousand),
                 Figure.Of(run.CostPerformance),
             ];
+            cells = hasNetwork ? [.. cells, Figure.Of(run.NetworkBytesPerCall)] : cells;
             html.WriteLine(
                 $"<tr>{string.Concat(cells.Select(cell => $"<td>{Text(cell)}</td>"))}</tr>"
             );

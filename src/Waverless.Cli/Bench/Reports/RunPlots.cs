@@ -37,10 +37,13 @@ internal static class RunPlots
             yield return Percentiles(workload.Key, [.. workload]);
         }
 
-        var steps = answered.Where(run => run.RatePerSecond is not null).ToList();
-        if (steps.DistinctBy(run => run.RatePerSecond).Count() > 1)
+        var withRate = answered.Where(run => run.RatePerSecond is not null);
+        foreach (var steps in withRate.GroupBy(run => run.Label(Workload)))
         {
-            yield return Rates(steps);
+            if (steps.DistinctBy(run => run.RatePerSecond).Count() > 1)
+            {
+                yield return Rates([.. steps]);
+            }
         }
 
         foreach (var run in answered.Where(run => run.Series is { Count: > 1 }).Take(OverTimeMax))

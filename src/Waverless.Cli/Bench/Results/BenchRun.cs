@@ -44,6 +44,9 @@ internal sealed record BenchRun
     /// </summary>
     public double? CostPerformance { get; init; }
 
+    /// <summary>Bytes that nodes sent to each other, per call. Null if they were not counted.</summary>
+    public long? NetworkBytesPerCall { get; init; }
+
     /// <summary>Returns the value of a label. Empty if the run does not have it.</summary>
     public string Label(string name) => Labels.GetValueOrDefault(name, "");
 }

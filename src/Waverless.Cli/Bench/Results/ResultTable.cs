@@ -15,7 +15,9 @@ internal static class ResultTable
 
     private static TextTable Draw(IReadOnlyList<BenchRun> runs)
     {
-        var table = new TextTable(
+        var hasNetwork = runs.Any(run => run.NetworkBytesPerCall is not null);
+        string[] columns =
+        [
             "Run",
             ">Requested/s",
             ">Completed/s",
@@ -26,11 +28,13 @@ internal static class ResultTable
             ">P99.9",
             ">Max",
             ">Cost/1000",
-            ">Cost-perf."
-        );
+            ">Cost-perf.",
+        ];
+        var table = new TextTable(hasNetwork ? [.. columns, ">Network B/call"] : columns);
         foreach (var run in runs)
         {
-            table.Add(
+            Phrase[] cells =
+            [
                 new Phrase(run.Name, Tone.Strong),
                 Figure.Of(run.RatePerSecond),
                 Figure.Of(run.AchievedPerSecond),
@@ -41,8 +45,9 @@ internal static class ResultTable
                 Figure.Of(run.Latency?.P999Ms),
                 Figure.Of(run.Latency?.MaxMs),
                 Figure.Of(run.Cost?.PerThousand),
-                Figure.Of(run.CostPerformance)
-            );
+                Figure.Of(run.CostPerformance),
+            ];
+            table.Add(hasNetwork ? [.. cells, Figure.Of(run.NetworkBytesPerCall)] : cells);
         }
 
         return table;

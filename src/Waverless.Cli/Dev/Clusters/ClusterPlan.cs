@@ -16,21 +16,18 @@ internal static class ClusterPlan
     /// the metadata.
     /// </summary>
     /// <param name="urls">HTTP addresses of the nodes, in the order of their ids.</param>
-    public static string Write(IReadOnlyList<string> urls)
-    {
-        var text = new StringBuilder("nodes:\n");
-        foreach (var (index, port) in FreePorts(urls.Count).Index())
-        {
-            var roles = index == 0 ? "meta, master, worker" : "master, worker";
-            text.Append(
-                $"  {index + 1}: {{addr: '127.0.0.1:{port}', http: '{urls[index]}', spec: [{roles}]}}\n"
-            );
-        }
+    public static string Write(IReadOnlyList<string> urls) =>
+        WriteNodes(
+            FreePorts(urls.Count)
+                .Zip(urls, (port, url) => $"addr: '127.0.0.1:{port}', http: '{url}'")
+        );
 
-        return text.ToString();
-    }
+    /// <summary>Returns the cluster file for nodes with the given addresses, and the same roles.</summary>
+    public static string Write(IReadOnlyList<IPEndPoint> addresses) =>
+        WriteNodes(addresses.Select(address => $"addr: '{address}'"));
 
-    private static List<int> FreePorts(int count)
+    /// <summary>Returns loopback ports that are free for TCP and UDP.</summary>
+    public static List<int> FreePorts(int count)
     {
         var found = new List<int>();
         for (
@@ -55,6 +52,18 @@ internal static class ClusterPlan
         }
 
         return found;
+    }
+
+    private static string WriteNodes(IEnumerable<string> nodes)
+    {
+        var text = new StringBuilder("nodes:\n");
+        foreach (var (index, keys) in nodes.Index())
+        {
+            var roles = index == 0 ? "meta, master, worker" : "master, worker";
+            text.Append($"  {index + 1}: {{{keys}, spec: [{roles}]}}\n");
+        }
+
+        return text.ToString();
     }
 
     private static bool IsFree(int port)

@@ -1,7 +1,9 @@
-using Microsoft.Extensions.DependencyInjection;
+extern alias Sdk;
+
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Waverless.Functions;
+using Sdk::Microsoft.Extensions.DependencyInjection;
+using Sdk::Waverless.Functions;
 
 namespace Waverless.Cli.Experiments.Workloads;
 

@@ -1,0 +1,122 @@
+using System.Globalization;
+using Waverless.Cli.Bench;
+using Waverless.Cli.Bench.Load;
+using Waverless.Cli.Bench.Results;
+using Waverless.Cli.Dev.Logs;
+using Waverless.Cli.Experiments.Networks;
+using Waverless.Cli.Experiments.Workloads;
+using Waverless.Cli.Terminals;
+
+namespace Waverless.Cli.Experiments.Clusters;
+
+/// <summary>Measures the notes application on one node, and in a cluster with each scheduler.</summary>
+internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
+{
+    public const int ClusterNodes = 3;
+
+    private const double LowRate = 100;
+    private const int HighCallers = 32;
+    private const int WarmUpCallers = 4;
+
+    /// <summary>Measures one node under a low and a high load.</summary>
+    /// <exception cref="ToolException">The node did not start, or gave a wrong response.</exception>
+    public async Task<List<BenchRun>> RunSingleAsync(LoadSettings load, CancellationToken ct)
+    {
+        await using var nodes = await NotesNodes.StartAsync(null, log, ct);
+        var (notes, _) = await NotesWorkload.PrepareAsync(nodes.Clients, terminal.Time, ct);
+        (string Name, LoadSettings Settings)[] loads =
+        [
+            (Experiment.Low, load with { PerSecond = LowRate }),
+            (Experiment.High, load with { Callers = HighCallers }),
+        ];
+        List<BenchRun> runs = [];
+        foreach (var (level, settings) in loads)
+        {
+            var name = $"{notes.Name}, 1 node, {level}";
+            var mix = new CallMix(nodes.Clients, notes.Calls);
+            var outcome = await RunAsync(name, nodes, mix, settings, ct);
+            runs.Add(RunSummary.Of(name, LabelsOf(notes, nodes, level), outcome));
+        }
+
+        return runs;
+    }
+
+    /// <summary>Measures each workload with each scheduler, in one cluster.</summary>
+    /// <exception cref="ToolException">A node did not start, or gave a wrong response.</exception>
+    public async Task<List<BenchRun>> RunClusterAsync(
+        ILimitedNetwork network,
+        IReadOnlyList<string> schedulers,
+        LoadSettings load,
+        CancellationToken ct
+    )
+    {
+        await using var nodes = await NotesNodes.StartAsync(network, log, ct);
+        var (notes, preview) = await NotesWorkload.PrepareAsync(nodes.Clients, terminal.Time, ct);
+        var plan = (
+            from workload in new[] { notes, preview }
+            from scheduler in schedulers
+            select (workload, scheduler)
+        ).ToList();
+
+        // Without this round, the first scheduler would be measured while .NET still compiles.
+        var warmUp = new LoadSettings
+        {
+            Callers = WarmUpCallers,
+            WarmUp = TimeSpan.Zero,
+            Length = load.Length / 4,
+        };
+        foreach (var (workload, scheduler) in plan)
+        {
+            await nodes.SelectAsync(scheduler, ct);
+            await workload.ConnectAsync(nodes.Clients, terminal.Time, ct);
+            var mix = new CallMix(nodes.Clients, workload.Calls);
+            await RunAsync($"warm-up: {workload.Name}, {scheduler}", nodes, mix, warmUp, ct);
+        }
+
+        List<BenchRun> runs = [];
+        foreach (var (workload, scheduler) in plan)
+        {
+            await nodes.SelectAsync(scheduler, ct);
+            var name = $"{workload.Name}, {nodes.Clients.Count} nodes, {scheduler}";
+            var labels = LabelsOf(workload, nodes, Experiment.Low);
+            labels["scheduler"] = scheduler;
+            labels["network"] = network.Kind.ToString().ToLowerInvariant();
+            labels["bandwidth"] = network.Limits.BandwidthText;
+            labels["delay"] = network.Limits.DelayText;
+            var (mix, before) = (new CallMix(nodes.Clients, workload.Calls), network.CountBytes());
+            var outcome = await RunAsync(name, nodes, mix, load with { PerSecond = LowRate }, ct);
+            runs.Add(
+                RunSummary.Of(name, labels, outcome) with
+                {
+                    NetworkBytesPerCall = (network.CountBytes() - before) / mix.Calls,
+                }
+            );
+        }
+
+        return runs;
+    }
+
+    private async Task<LoadOutcome> RunAsync(
+        string name,
+        NotesNodes nodes,
+        CallMix mix,
+        LoadSettings load,
+        CancellationToken ct
+    )
+    {
+        using var progress = new ProgressLine(terminal, name, load.WarmUp + load.Length);
+        return await new LoadRun(mix, nodes.Usage, terminal.Time).RunAsync(load, ct);
+    }
+
+    private static Dictionary<string, string> LabelsOf(
+        NotesWorkload workload,
+        NotesNodes nodes,
+        string load
+    ) =>
+        new(StringComparer.Ordinal)
+        {
+            ["workload"] = workload.Name,
+            ["nodes"] = nodes.Clients.Count.ToString(CultureInfo.InvariantCulture),
+            ["load"] = load,
+        };
+}

@@ -1,0 +1,24 @@
+using System.Net;
+using Waverless.Cli.Children;
+
+namespace Waverless.Cli.Experiments.Networks;
+
+/// <summary>
+/// A network with limited bandwidth and a delay between nodes on this machine. Node ids start at 1.
+/// HTTP requests of the tool are not limited.
+/// </summary>
+internal interface ILimitedNetwork : IAsyncDisposable
+{
+    NetworkKind Kind { get; }
+
+    NetworkLimits Limits { get; }
+
+    /// <summary>Addresses on which the nodes listen for each other, in the order of their ids.</summary>
+    IReadOnlyList<IPEndPoint> Addresses { get; }
+
+    /// <summary>Returns the number of bytes that the nodes have sent to each other.</summary>
+    long CountBytes();
+
+    /// <summary>Returns the settings with which a node uses this network.</summary>
+    NodeSettings Attach(NodeSettings node);
+}
