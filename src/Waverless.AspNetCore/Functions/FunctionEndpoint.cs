@@ -148,6 +148,19 @@ internal sealed class FunctionEndpoint(
         }
 
         var body = RequestBody.Open(context, function.App.Loaded.Traits.Kind);
+        if (body.IsShortStream(request) && node.Cluster is not null)
+        {
+            return ReceiveAndRunAsync(
+                context,
+                function,
+                trigger,
+                body.Payload,
+                query,
+                wishes,
+                partition
+            );
+        }
+
         var running = RunAsync(context, function, trigger, body.Payload, query, wishes, partition);
         if (!running.IsCompletedSuccessfully)
         {
@@ -156,6 +169,28 @@ internal sealed class FunctionEndpoint(
 
         body.Release();
         return Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Waits for the rest of a short body before the call starts. A stream would need its own
+    /// connection to another node, and could not be sent again if that node is lost.
+    /// </summary>
+    private async Task ReceiveAndRunAsync(
+        HttpContext context,
+        DeployedFunction function,
+        HttpTrigger trigger,
+        Payload stream,
+        RequestQuery query,
+        RequestPreferences wishes,
+        string? partition
+    )
+    {
+        var read = await RequestBody.ReceiveAsync(context, function, stream, node.DrainOver);
+        await (
+            read.Refusal is { } refusal
+                ? FunctionAnswer.WriteAsync(context, refusal)
+                : RunAsync(context, function, trigger, read.Payload, query, wishes, partition)
+        );
     }
 
     private Task RunAsync(

@@ -12,7 +12,7 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>
 /// The body of a request to a function. Bytes that the server has already received are passed
 /// without a copy. Other bodies are streams, which are read after the call is admitted, up to the
-/// function's limit.
+/// function's limit. In a cluster, short bodies are read before the call is admitted.
 /// </summary>
 internal readonly struct RequestBody
 {
@@ -84,6 +84,45 @@ internal readonly struct RequestBody
         var copy = bytes.ToArray();
         reader.AdvanceTo(bytes.End);
         return new RequestBody(Payload.From(copy, request.ContentType));
+    }
+
+    /// <summary>Returns whether the body is short, and has not arrived completely.</summary>
+    public bool IsShortStream(HttpRequest request) =>
+        Payload.Reader is not null
+        && request.ContentLength <= BufferedBytesMax
+        && request.Headers.ContentEncoding.Count == 0;
+
+    /// <summary>Reads a short body into memory, within the function's timeout.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="function">The function that is called.</param>
+    /// <param name="stream">The body.</param>
+    /// <param name="stopping">Cancelled when the host no longer waits for calls.</param>
+    public static async ValueTask<PayloadReader.Outcome> ReceiveAsync(
+        HttpContext context,
+        DeployedFunction function,
+        Payload stream,
+        CancellationToken stopping
+    )
+    {
+        var (limits, aborted) = (function.Manifest.Limits, context.RequestAborted);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
+        wait.CancelAfter(limits.Timeout);
+        try
+        {
+            var read = await PayloadReader.ReadAsync(stream, limits.Body, wait.Token);
+            return read with { Refusal = read.Refusal?.Naming(function.Address) };
+        }
+        catch (OperationCanceledException)
+        {
+            var refusal =
+                aborted.IsCancellationRequested ? CallRefusal.Cancelled(function.Address)
+                : stopping.IsCancellationRequested ? CallRefusal.Stopping(function.Address)
+                : InvocationResult.Fail(
+                    InvocationStatus.TimedOut,
+                    $"The body for '{function.Address}' did not arrive before the deadline."
+                );
+            return new(default, refusal);
+        }
     }
 
     /// <summary>
