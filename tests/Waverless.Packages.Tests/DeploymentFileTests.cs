@@ -1,16 +1,41 @@
+using System.Text.RegularExpressions;
+using Waverless.Cli.Tutorial;
+
 namespace Waverless.Packages;
 
 /// <summary>Lets the programs that read the files in <c>deploy</c> check them.</summary>
-public sealed class DeploymentFileTests(Feed feed)
+public sealed partial class DeploymentFileTests(Feed feed)
 {
+    /// <summary>Omits the commands that wait for pods, because the server has no nodes.</summary>
     [FullRunFact]
-    public async Task Kubernetes_accepts_the_manifests()
+    public async Task Kubernetes_accepts_the_manifests_and_the_commands_of_their_page()
     {
+        var page = await File.ReadAllTextAsync(
+            Path.Combine(Feed.Repository, "deploy", "kubernetes", "README.md")
+        );
+        var lines = TutorialBlock
+            .Read(page)
+            .Single()
+            .Text.Split('\n')
+            .Where(line => !line.StartsWith("kubectl rollout", StringComparison.Ordinal))
+            .Concat(Change().Matches(page).Select(command => command.Value));
+
         var output = await RunAsync(
             ["etcd", "kube-apiserver", "kubectl"],
-            "tests/Waverless.Packages.Tests/check-manifests.sh deploy/kubernetes/shop.yaml"
+            "tests/Waverless.Packages.Tests/check-manifests.sh \"$0\"",
+            string.Join('\n', lines)
         );
-        Assert.Contains("deployment.apps/shop created", output, StringComparison.Ordinal);
+
+        Assert.All(
+            [
+                "secret/shop created",
+                "deployment.apps/shop created",
+                "poddisruptionbudget.policy/shop created",
+                "deployment.apps/shop image updated",
+                "deployment.apps/shop scaled",
+            ],
+            line => Assert.Contains(line, output, StringComparison.Ordinal)
+        );
     }
 
     [FullRunFact]
@@ -38,13 +63,23 @@ public sealed class DeploymentFileTests(Feed feed)
         );
     }
 
-    private async Task<string> RunAsync(string[] programs, string command)
+    private async Task<string> RunAsync(
+        string[] programs,
+        string command,
+        params string[] arguments
+    )
     {
         var folders = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator);
         Assert.SkipUnless(
             programs.All(program => folders.Any(path => File.Exists(Path.Combine(path, program)))),
             $"The test needs {string.Join(" and ", programs)} in PATH."
         );
-        return await feed.Commands.RunAsync(Feed.Repository, "bash", "-ec", command);
+        return await feed.Commands.RunAsync(
+            Feed.Repository,
+            ["bash", "-ec", command, .. arguments]
+        );
     }
+
+    [GeneratedRegex("kubectl (set|scale) [^`]+")]
+    private static partial Regex Change();
 }

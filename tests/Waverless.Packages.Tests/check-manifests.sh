@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lets a Kubernetes API server check manifests: check-manifests.sh FILE...
+# Runs shell commands with kubectl against a Kubernetes API server: check-manifests.sh COMMANDS
 # Starts the server and its store on this machine, without nodes, and stops them afterwards. Needs etcd,
 # kube-apiserver, kubectl and openssl.
 set -euo pipefail
@@ -22,9 +22,13 @@ kube-apiserver --etcd-servers "$store" --cert-dir "$folder/certificates" --bind-
   --service-account-key-file "$folder/key.pem" --service-account-signing-key-file "$folder/key.pem" \
   --service-cluster-ip-range 10.0.0.0/24 >"$folder/server.log" 2>&1 &
 
-ask=(kubectl --kubeconfig /dev/null --server "https://127.0.0.1:$server" --token test --insecure-skip-tls-verify)
+export KUBECONFIG="$folder/config"
+kubectl config set-cluster test --server "https://127.0.0.1:$server" --insecure-skip-tls-verify
+kubectl config set-credentials test --token test
+kubectl config set-context test --cluster test --user test
+kubectl config use-context test
 for ((i = 0; i < 240; i++)); do
-  "${ask[@]}" get namespace default >/dev/null 2>&1 && break
+  kubectl get namespace default >/dev/null 2>&1 && break
   sleep 0.5
 done
-"${ask[@]}" apply --dry-run=server --validate=strict "${@/#/--filename=}" || { tail "$folder/server.log"; exit 1; }
+bash -ec "$1" || { tail "$folder/server.log"; exit 1; }

@@ -4,6 +4,8 @@
 # reach. Prints how many requests failed during the update. Needs root, ansible-playbook, debootstrap
 # and PostgreSQL. WAVERLESS_MACHINE can name a folder with an installed Debian, to save time.
 set -euo pipefail
+# Nothing reads input, and Ansible does not start with the non-blocking input of a test runner.
+exec </dev/null
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 playbooks="$here/../../deploy/ansible"
 folder=$1 archive=$2 update=$3
@@ -15,6 +17,7 @@ stop() {
   # shellcheck disable=SC2046
   kill $(jobs -p) 2>/dev/null || true
   wait
+  cd /
   runuser -u nobody -- "$postgres/pg_ctl" -D "$folder/database/data" -m immediate stop >/dev/null || true
   ip netns delete "$network"
 }
