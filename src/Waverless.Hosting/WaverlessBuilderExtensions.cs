@@ -203,8 +203,8 @@ public static class WaverlessBuilderExtensions
     }
 
     /// <summary>
-    /// Adds the existing entities to indexes that were declared later, in the background after the
-    /// host's start. Meanwhile, queries of these indexes read all entities.
+    /// Adds existing entities to newly declared indexes. This runs in the background after the host starts.
+    /// Until it completes, queries of these indexes read all entities.
     /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="builder">The node's builder.</param>

@@ -1,6 +1,6 @@
 namespace Waverless.Testing;
 
-/// <summary>A run of <see cref="TestFaults.RepeatAsync"/> has failed.</summary>
+/// <summary>A run of <see cref="TestFaults.RepeatAsync"/> failed.</summary>
 public sealed class FaultTestException : Exception
 {
     internal FaultTestException(int seed, Exception failure)
@@ -10,6 +10,6 @@ public sealed class FaultTestException : Exception
             failure
         ) => Seed = seed;
 
-    /// <summary>Seed of the run that has failed.</summary>
+    /// <summary>Seed of the run that failed.</summary>
     public int Seed { get; }
 }

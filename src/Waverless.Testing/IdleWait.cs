@@ -61,8 +61,8 @@ internal sealed class IdleWait(TestSession session, Node node)
             var end = session.Clock.GetUtcNow() + by;
             while (session.Clock.TryMoveToNext(end))
             {
-                // The node has timers for every second. Functions that wait for the clock do not
-                // change when one of these fires, so there is nothing to wait for.
+                // The node has timers that fire every second. Functions that wait for the clock do not change
+                // when one of these fires, so there is nothing to wait for.
                 var changes = session.Activity.Changes;
                 var isOfApplication = session.Clock.FireDue();
                 var hasStarted = changes != session.Activity.Changes && !session.Activity.IsIdle;

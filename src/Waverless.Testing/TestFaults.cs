@@ -6,7 +6,7 @@ using Waverless.Storage;
 namespace Waverless.Testing;
 
 /// <summary>
-/// Failures that a test plans, to check that the application copes with them. Thread-safe.
+/// Injects failures, so that a test can check how the application handles them. Thread-safe.
 /// </summary>
 public sealed class TestFaults
 {
@@ -87,7 +87,7 @@ public sealed class TestFaults
     /// </summary>
     /// <param name="runs">Number of runs.</param>
     /// <param name="test">The test. Pass its seed to <see cref="Randomize"/>.</param>
-    /// <exception cref="FaultTestException">A run has failed.</exception>
+    /// <exception cref="FaultTestException">A run failed.</exception>
     public static async Task RepeatAsync(int runs, Func<int, Task> test)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(runs, 1);

@@ -215,7 +215,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </summary>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="FailedEventsException">
-    /// An event has failed and will not be retried.
+    /// An event failed and will not be retried.
     /// </exception>
     /// <exception cref="TimeoutException">
     /// The node was still busy after <see cref="WaverlessTestOptions.Timeout"/>.

@@ -7,8 +7,8 @@ using Waverless.AspNetCore.Problems;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Adds problem details to the empty responses 401 and 403 with which the host's authorization
-/// rejects calls of functions.
+/// Adds problem details to the empty 401 and 403 responses that the host's authorization returns for function
+/// calls.
 /// </summary>
 internal sealed class AccessAnswer : IAuthorizationMiddlewareResultHandler
 {
@@ -55,7 +55,7 @@ internal sealed class AccessAnswer : IAuthorizationMiddlewareResultHandler
 
         if (response.StatusCode == StatusCodes.Status401Unauthorized)
         {
-            const string Detail = "The request contains no valid credentials of a user.";
+            const string Detail = "The request contains no valid user credentials.";
             await ProblemWriter.WriteAsync(context, StatusTable.SignInRequired, Detail);
         }
         else if (response.StatusCode == StatusCodes.Status403Forbidden)

@@ -49,8 +49,8 @@ internal static class OwnRoutes
         ];
 
     /// <summary>
-    /// Returns the routes that match the path of a request, but not its method. Empty if a route
-    /// also supports the method, because its constraints do not match then.
+    /// Returns the routes that match the path of a request, but not its method. Empty if a route also
+    /// supports the method, because in that case the route's constraints did not match.
     /// </summary>
     public static IReadOnlyCollection<OwnRoute> FindOthers(
         IEnumerable<OwnRoute> own,

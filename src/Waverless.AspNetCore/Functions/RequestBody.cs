@@ -86,7 +86,7 @@ internal readonly struct RequestBody
         return new RequestBody(Payload.From(copy, request.ContentType));
     }
 
-    /// <summary>Returns whether the body is short, and has not arrived completely.</summary>
+    /// <summary>Returns whether the body is short and has not been fully received.</summary>
     public bool IsShortStream(HttpRequest request) =>
         Payload.Reader is not null
         && request.ContentLength <= BufferedBytesMax

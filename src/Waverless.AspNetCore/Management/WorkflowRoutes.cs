@@ -11,7 +11,7 @@ using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Management;
 
-/// <summary>Routes to start, list, show and steer the workflows of all nodes.</summary>
+/// <summary>Routes to start, list, show and control the workflows of all nodes.</summary>
 internal sealed class WorkflowRoutes(NodeAccess node)
 {
     private const string All = ApiPath.Root + "workflows";
@@ -108,7 +108,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         {
             if (!long.TryParse(text, CultureInfo.InvariantCulture, out var number) || number < 0)
             {
-                var why = $"'step={text}' is not a step; expected a number of the history.";
+                var why = $"'step={text}' is not a step; expected a step number from the history.";
                 return ViewAnswer.Refuse(ViewAnswer.BadRequest, why);
             }
 
@@ -135,8 +135,8 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Reads the body of a request. The store rejects payloads above its limit, and the server those
-    /// that are much longer.
+    /// Reads the body of a request. The store rejects payloads above its limit, and the server rejects much
+    /// longer bodies.
     /// </summary>
     private static async Task<ReadOnlyMemory<byte>> BodyAsync(
         HttpContext context,

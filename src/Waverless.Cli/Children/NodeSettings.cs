@@ -43,7 +43,7 @@ internal sealed record NodeSettings
     public IReadOnlyDictionary<uint, int>? RelayPorts { get; init; }
 
     /// <summary>
-    /// File of the network namespace in which the child process runs. Null for that of the tool.
+    /// File of the network namespace in which the child process runs. Null to use the tool's namespace.
     /// </summary>
     public string? NetworkNamespace { get; init; }
 }

@@ -37,7 +37,7 @@ internal sealed class ToolProcess : IAsyncDisposable
     public static ToolProcess Start(Action<string> heard, params ReadOnlySpan<string> arguments) =>
         Run(heard, CommandLine(arguments));
 
-    /// <summary>Starts the tool in a network namespace of Linux.</summary>
+    /// <summary>Starts the tool in a Linux network namespace.</summary>
     /// <param name="network">File of the namespace.</param>
     /// <param name="heard">Called for each line of output, one at a time.</param>
     /// <param name="command">Command of the tool.</param>

@@ -57,7 +57,7 @@ internal static class KvReads
         };
         return new ToolCommand(
             "get",
-            "Prints the unchanged value of a key",
+            "Prints the raw value of a key",
             "waverless kv get shop order_17",
             "waverless kv get shop order_17 --as-of 15m"
         )

@@ -6,7 +6,7 @@ using Waverless.Cli.Terminals;
 
 namespace Waverless.Cli.Workflows;
 
-/// <summary><c>waverless workflows</c>: starts, lists, shows and steers workflows.</summary>
+/// <summary><c>waverless workflows</c>: starts, lists, shows and manages workflows.</summary>
 internal static class WorkflowsCommand
 {
     private const string Path = "workflows";
@@ -33,7 +33,7 @@ internal static class WorkflowsCommand
     public static Command Create() =>
         new ToolCommand(
             "workflows",
-            "Starts, lists, shows and steers workflows",
+            "Starts, lists, shows and manages workflows",
             "waverless workflows list --state running"
         )
         {
@@ -229,7 +229,7 @@ internal static class WorkflowsCommand
         var answer = await run.Node.PostAsync($"{PathOf(run)}/{action}", query, body, ct);
         run.Output.Answer(
             answer,
-            answer.Flag("accepted") ? done : "nothing has changed: the workflow had already ended"
+            answer.Flag("accepted") ? done : "nothing changed: the workflow had already ended"
         );
     }
 

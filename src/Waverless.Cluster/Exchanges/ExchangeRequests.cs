@@ -7,7 +7,7 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Exchanges;
 
-/// <summary>Forwards HTTP requests that other nodes have received to apps on this node.</summary>
+/// <summary>Forwards HTTP requests that other nodes received to apps on this node.</summary>
 internal sealed class ExchangeRequests(FunctionInvoker invoker)
 {
     public void Serve(PeerRequests requests) =>

@@ -10,7 +10,7 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Exchanges;
 
-/// <summary>Forwards HTTP requests that this node has received to apps on other nodes.</summary>
+/// <summary>Forwards HTTP requests that this node received to apps on other nodes.</summary>
 internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
 {
     /// <summary>Forwards a request to a node, without retries.</summary>

@@ -111,8 +111,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
     public async ValueTask ReleaseAsync(LockHolder holder, bool recordIsGone)
     {
-        // Retried after a connection failure. Otherwise other callers would wait until the lease
-        // expires.
+        // The request is retried after a connection failure. Otherwise other callers would wait until the
+        // lease expires.
         await home.AskAsync(
             holder.Name.Partition,
             ClusterMessages.LockRelease,

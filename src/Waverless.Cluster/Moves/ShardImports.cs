@@ -122,7 +122,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (!parts.IsReady || !takesShards())
             {
-                return Refuse("the node accepts no shards at the moment");
+                return Refuse("the node is not accepting shards now");
             }
 
             if (shards.Any(shard => (uint)shard >= Shards.Count || IsOwn(shard)))

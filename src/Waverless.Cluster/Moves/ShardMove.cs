@@ -291,9 +291,10 @@ internal sealed class ShardMove(
 
         if (member is { Entry.State: not MemberEntry.Types.State.InService })
         {
-            // An earlier attempt may have succeeded, and the target has given the shards to others.
+            // An earlier attempt may have succeeded, and the target may then have moved the shards to other
+            // nodes.
             parts.Homes.Learn(map);
-            throw new MoveFailedException($"node {to} has begun to leave during the move");
+            throw new MoveFailedException($"node {to} began to leave during the move");
         }
 
         foreach (var greeting in greetings)

@@ -23,8 +23,8 @@ public readonly record struct NodeView(
     public int Queued { get; init; }
 
     /// <summary>
-    /// Expected remaining run time of all running and waiting invocations, in milliseconds of one
-    /// slot. Default: 0.
+    /// Expected remaining run time of all running and waiting invocations, in slot-milliseconds (one slot
+    /// that is busy for 1 ms). Default: 0.
     /// </summary>
     public float BacklogMs { get; init; }
 

@@ -54,8 +54,7 @@ internal sealed class InFlight
     }
 
     /// <summary>
-    /// Closes the resource and waits until all current users have left. Can be called more than
-    /// once.
+    /// Closes the resource and waits until it is no longer in use. Can be called more than once.
     /// </summary>
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled during the wait.

@@ -13,7 +13,7 @@ public static class EntityErasureExtensions
     /// <param name="store">Store of the app.</param>
     /// <param name="key">Key of the entity, for example <c>Booking.KeyOf(id)</c>.</param>
     /// <param name="ct">Cancels the operation.</param>
-    /// <returns>The result of the deletion, or of the first commit that has failed.</returns>
+    /// <returns>The result of the deletion, or of the first commit that failed.</returns>
     public static async ValueTask<CommitResult> EraseAsync<T>(
         this IKvStore store,
         EntityKey<T> key,

@@ -68,7 +68,7 @@ public sealed class EntityQuery<T>
     }
 
     /// <summary>
-    /// Reads a page. The entries of the pages before it are read too, so a late page takes longer.
+    /// Reads a page. The entries of all preceding pages are also read, so higher page numbers take longer.
     /// </summary>
     /// <param name="number">Number of the page, starting at 1.</param>
     /// <param name="size">Number of entities per page, from 1 to 1,000.</param>

@@ -100,7 +100,7 @@ public sealed class EntityType<T>
         return Version == EntityVersion.First ? json : EntityVersion.Add(json, Version);
     }
 
-    /// <summary>Reads an entity, and converts it if an earlier program has written it.</summary>
+    /// <summary>Reads an entity, and converts it if an earlier version of the program wrote it.</summary>
     /// <exception cref="JsonException">
     /// The value is not JSON of this type, or was written by a later version of the program.
     /// </exception>
@@ -110,7 +110,7 @@ public sealed class EntityType<T>
         if (version > Version)
         {
             throw new JsonException(
-                $"A later version of this program has written '{entry.Key}': it has version "
+                $"A later version of this program wrote '{entry.Key}': it has version "
                     + $"{version} of {typeof(T).Name}, and this program knows {Version}. Update this "
                     + "program."
             );

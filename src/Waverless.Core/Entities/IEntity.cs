@@ -1,8 +1,8 @@
 namespace Waverless.Entities;
 
 /// <summary>
-/// A type with keys, JSON and indexes of its own. The source generator implements this interface
-/// for types with <see cref="EntityAttribute"/>.
+/// An entity type, which defines its own keys, JSON format and indexes. The source generator implements this
+/// interface for types with <see cref="EntityAttribute"/>.
 /// </summary>
 /// <typeparam name="T">The type itself.</typeparam>
 public interface IEntity<T>

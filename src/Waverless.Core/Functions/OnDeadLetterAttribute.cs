@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Waverless.Functions;
 
 /// <summary>
-/// Starts the function when an event of another function has failed for good. It is enqueued in the
-/// commit that creates the dead letter. The payload describes the failure as JSON.
+/// Starts the function when an event of another function has failed permanently. It is enqueued in the commit
+/// that creates the dead letter. The payload describes the failure as JSON.
 /// <see cref="Runtime.FunctionContextFailureExtensions.GetFailedEvent"/> reads it.
 /// </summary>
 /// <param name="functions">

@@ -6,7 +6,7 @@ internal static class HistoryLimits
     /// <summary>Maximum number of bytes stored of an input or output: 4 KiB.</summary>
     public const int PayloadBytesMax = 4 * 1024;
 
-    /// <summary>Maximum number of characters stored of an error, path or log line.</summary>
+    /// <summary>Maximum number of characters that are stored for an error, path or log line.</summary>
     public const int TextCharsMax = 1_024;
 
     /// <summary>

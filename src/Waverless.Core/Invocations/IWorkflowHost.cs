@@ -35,7 +35,8 @@ internal interface IWorkflowHost
     void Demand(KvBatch batch);
 
     /// <summary>
-    /// Commits a batch immediately, although the function is atomic. Its event remains to be completed.
+    /// Commits a batch immediately, although the function is atomic. The function's event is not completed by
+    /// this commit.
     /// </summary>
     /// <param name="batch">Writes and messages.</param>
     /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>

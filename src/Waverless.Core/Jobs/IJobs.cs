@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Runs functions in the background and keeps track of them. Available through dependency injection.
-/// In functions, use the methods of their context. Thread-safe.
+/// Runs functions in the background and keeps track of them. Available through dependency injection. In a
+/// function, use the methods of its context. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A job is a message with a status. The status is kept for 7 days after the job has ended, unless
@@ -21,7 +21,7 @@ public interface IJobs
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <exception cref="ArgumentException">An address, a key or the delay is invalid.</exception>
     /// <exception cref="KvWriteException">
-    /// The function is not deployed, the payload is too large, or the store has rejected the job.
+    /// The function is not deployed, the payload is too large, or the store rejected the job.
     /// </exception>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     ValueTask<string> EnqueueAsync(
@@ -76,7 +76,7 @@ public interface IJobs
     /// <param name="id">Id of the job.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such job, or if it has ended.</returns>
-    /// <exception cref="KvWriteException">The store has rejected the change.</exception>
+    /// <exception cref="KvWriteException">The store rejected the change.</exception>
     /// <exception cref="StorageException">
     /// The node that has the job cannot be reached, or the store failed.
     /// </exception>

@@ -6,8 +6,8 @@ using Waverless.Invocations;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Reads and writes the stored status of jobs. The JSON is part of the disk format. Unknown members
-/// are ignored, so that later versions can add some.
+/// Reads and writes the stored status of jobs. The JSON is part of the disk format. Unknown members are
+/// ignored, so that later versions can add members.
 /// </summary>
 internal static class JobJson
 {

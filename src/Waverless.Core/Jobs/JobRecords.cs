@@ -25,7 +25,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
 
     public static byte[] StoreKeyOf(string key) => [.. Prefix, .. Encoding.UTF8.GetBytes(key)];
 
-    /// <summary>Time for which the status is kept after the end.</summary>
+    /// <summary>Time for which the status is kept after the job ends.</summary>
     public TimeSpan Retention => retention;
 
     public DateTimeOffset Now => time.GetUtcNow();
@@ -80,7 +80,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
 
     /// <summary>
-    /// Adds the next attempt of a job whose last attempt has failed. A parked job has none.
+    /// Adds the next attempt of a job whose last attempt failed. A parked job has none.
     /// </summary>
     public void Retrying(
         Commit commit,
@@ -174,7 +174,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             : null;
 
     /// <summary>
-    /// Adds the success of a job, and the job that continues it. For a call of a workflow, adds the reply.
+    /// Adds the success of a job, and the job that continues it. For a call made by a workflow, adds the
+    /// reply.
     /// </summary>
     public void Succeeded(
         Commit commit,

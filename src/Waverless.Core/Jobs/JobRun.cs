@@ -31,7 +31,7 @@ internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) 
         }
     }
 
-    /// <summary>The last progress that the function has reported. Null if there is none.</summary>
+    /// <summary>The last progress that the function reported. Null if there is none.</summary>
     public (double Value, string? Text)? Progress { get; set; }
 
     public void Dispose() => _source.Dispose();

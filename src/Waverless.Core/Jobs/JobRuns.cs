@@ -72,7 +72,7 @@ internal sealed class JobRuns(
     }
 
     /// <summary>
-    /// Returns a task that ends when <see cref="Changed"/> is next called for the job.
+    /// Returns a task that completes when <see cref="Changed"/> is next called for the job.
     /// </summary>
     public Task WhenChanged(JobId id) =>
         _changes.GetOrAdd(id, static _ => new TaskCompletionSource()).Task;

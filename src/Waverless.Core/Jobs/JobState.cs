@@ -9,14 +9,14 @@ public enum JobState
     /// <summary>The function is running.</summary>
     Running = 1,
 
-    /// <summary>The last attempt has failed, and the function will run again.</summary>
+    /// <summary>The last attempt failed, and the function will run again.</summary>
     Retrying = 2,
 
     /// <summary>The function has succeeded.</summary>
     Succeeded = 3,
 
     /// <summary>
-    /// The last attempt has failed. The job runs again only if its dead letter is replayed.
+    /// The last attempt failed. The job runs again only if its dead letter is replayed.
     /// </summary>
     Failed = 4,
 

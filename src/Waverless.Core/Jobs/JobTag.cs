@@ -14,8 +14,7 @@ namespace Waverless.Jobs;
 /// <param name="OnFailure">Function that runs after the last failure. Null if there is none.</param>
 /// <param name="User">User that can read the job over HTTP. Null if there is none.</param>
 /// <param name="Caller">
-/// Workflow that has called the function. Null for a job. A call has no status of its own, and its key
-/// is empty.
+/// Workflow that called the function. Null for a job. A call has no status of its own, and its key is empty.
 /// </param>
 internal sealed record JobTag(
     string Key,

@@ -13,7 +13,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Longest time after which the end of a job of another node is noticed.</summary>
+    /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
 
     public JobQueue Queue { get; } = new(commits);
@@ -82,7 +82,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         }
         finally
         {
-            // Forgets the job. Other callers that wait for it read its status and wait again.
+            // Removes the job's signal. Other callers that wait for the job read its status and wait again.
             runs.Changed(parsed);
         }
 

@@ -93,7 +93,7 @@ public interface IKvStore
     /// </remarks>
     /// <param name="key">The key. Its earlier values are also erased if it no longer exists.</param>
     /// <param name="ct">Cancels the operation.</param>
-    /// <returns>The result of the deletion, or of the first commit that has failed.</returns>
+    /// <returns>The result of the deletion, or of the first commit that failed.</returns>
     ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot erase earlier values.");
 

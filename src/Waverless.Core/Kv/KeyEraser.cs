@@ -7,12 +7,13 @@ internal static class KeyEraser
     private const int CommitsPerStep = 512;
 
     /// <summary>
-    /// Number of commits before the deletion that are searched. More than a change log can contain.
+    /// Maximum number of commits to search, backwards from the deletion. This limit exceeds the capacity of a
+    /// change log.
     /// </summary>
     private const int CommitsMax = 128 * 1024;
 
     /// <summary>Removes the values that a key had before a revision.</summary>
-    /// <returns>The result of the first commit that has failed. Null if there is none.</returns>
+    /// <returns>The result of the first commit that failed. Null if there is none.</returns>
     public static async ValueTask<CommitResult?> EraseAsync(
         CommitPipeline commits,
         PartitionId partition,

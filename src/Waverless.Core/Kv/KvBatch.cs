@@ -302,7 +302,7 @@ public sealed class KvBatch
         _messages.AddRange(other._messages);
     }
 
-    /// <summary>Enqueues a message that the platform has created.</summary>
+    /// <summary>Enqueues a message that the platform created.</summary>
     internal void Add(Message message) => _messages.Add(message);
 
     /// <summary>

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Waverless.Messaging;
 
-/// <summary>Specifies why a message or a stream has failed.</summary>
+/// <summary>Specifies why a message or a stream failed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransportErrorCode
 {
@@ -43,7 +43,7 @@ public enum TransportErrorCode
     Malformed = 9,
 
     /// <summary>
-    /// The receiver's handler has failed, or there is no handler for this kind of message.
+    /// The receiver's handler failed, or there is no handler for this kind of message.
     /// </summary>
     HandlerFailed = 10,
 

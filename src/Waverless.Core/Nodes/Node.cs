@@ -472,7 +472,7 @@ internal sealed partial class Node : IAsyncDisposable
 
     private void CheckMissing()
     {
-        // The first check follows when all apps are deployed.
+        // The first check runs after all apps are deployed.
         if (Readiness.IsReady)
         {
             Missing.Check();

@@ -215,7 +215,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
             var key = entry.Key.Span;
             var other = after.PartitionOf(key);
 
-            // Keys that the old version would not find either do not prevent the deployment.
+            // Ignore keys that were already in the wrong partition under the old version.
             if (
                 other != partition
                 && before.PartitionOf(key) == partition

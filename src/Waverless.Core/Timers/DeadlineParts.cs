@@ -34,7 +34,7 @@ internal sealed record DeadlineParts
     /// <summary>The local store of this node, even in a cluster.</summary>
     public required IStorageEngine Local { get; init; }
 
-    /// <summary>The store times of commits. Null if the engine does not provide them.</summary>
+    /// <summary>Provides the timestamps of commits. Null if the engine does not support this.</summary>
     public IStoreTimes? Times => Local as IStoreTimes;
 
     /// <summary>Returns whether this node owns a partition.</summary>

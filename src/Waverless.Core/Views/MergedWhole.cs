@@ -3,7 +3,7 @@ using Waverless.Cluster;
 
 namespace Waverless.Views;
 
-/// <summary>Merges whole objects with <see cref="MergedObject"/>.</summary>
+/// <summary>Merges the complete JSON responses of several nodes with <see cref="MergedObject"/>.</summary>
 internal sealed class MergedWhole : IViewMerge
 {
     public static MergedWhole Instance { get; } = new();

@@ -147,7 +147,7 @@ public static class FunctionContextWorkflowExtensions
         {
             throw new InvocationRefusedException(
                 CommitFailures.StatusOf(result),
-                $"A message of '{context.Address}' to a workflow could not be sent: "
+                $"A message from '{context.Address}' to a workflow could not be sent: "
                     + (result.Reason ?? "the result of the commit is unknown.")
             );
         }

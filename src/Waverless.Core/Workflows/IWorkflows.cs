@@ -3,13 +3,13 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Starts workflows, sends events to them and keeps track of them. Available through dependency injection.
-/// In functions, use the methods of their context to start workflows and to send events. Thread-safe.
+/// Starts workflows, sends events to them and keeps track of them. Available through dependency injection. In
+/// a function, use the methods of its context to start workflows and to send events. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Each method gets the address of the function with the workflow's code, as <c>app/function</c>, and the id
-/// of the workflow. The status is kept for 7 days after the end, unless <c>Waverless:JobRetention</c> sets
-/// another time.
+/// Each method takes the address of the function with the workflow's code, as <c>app/function</c>, and the id
+/// of the workflow. The status is kept for 7 days after the workflow ends, unless
+/// <c>Waverless:JobRetention</c> sets another time.
 /// </remarks>
 public interface IWorkflows
 {
@@ -19,7 +19,7 @@ public interface IWorkflows
     /// <param name="options">Id and delay. Null for a new id and no delay.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
-    /// <exception cref="KvWriteException">The store has rejected the workflow.</exception>
+    /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     ValueTask<string> StartAsync(
         string function,
@@ -35,7 +35,7 @@ public interface IWorkflows
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="ct">Cancels the operation.</param>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<Workflow?> FindAsync(string function, string id, CancellationToken ct = default);
 
     /// <summary>
@@ -44,14 +44,14 @@ public interface IWorkflows
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="ct">Cancels the wait, but not the workflow.</param>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<Workflow?> WaitAsync(string function, string id, CancellationToken ct = default);
 
     /// <summary>Returns the steps and events of a workflow. Null if there is no such workflow.</summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="ct">Cancels the operation.</param>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<IReadOnlyList<WorkflowStep>?> ReadHistoryAsync(
         string function,
         string id,
@@ -72,8 +72,8 @@ public interface IWorkflows
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or if it has ended.</returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
-    /// <exception cref="KvWriteException">The store has rejected the event.</exception>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="KvWriteException">The store rejected the event.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> RaiseEventAsync(
         string function,
         string id,
@@ -83,16 +83,15 @@ public interface IWorkflows
     );
 
     /// <summary>
-    /// Cancels a workflow. Everything that it waits for throws an
-    /// <see cref="OperationCanceledException"/>, and its compensations run. Steps and calls that are
-    /// running end first, and child workflows are cancelled.
+    /// Cancels a workflow. Everything that it waits for throws an <see cref="OperationCanceledException"/>,
+    /// and its compensations run. Running steps and calls finish first, and child workflows are cancelled.
     /// </summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or if it has ended.</returns>
-    /// <exception cref="KvWriteException">The store has rejected the change.</exception>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="KvWriteException">The store rejected the change.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> CancelAsync(string function, string id, CancellationToken ct = default);
 
     /// <summary>Ends a workflow without running its code or its compensations.</summary>
@@ -101,8 +100,8 @@ public interface IWorkflows
     /// <param name="reason">Text for <see cref="Workflow.Error"/>. Null for none.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or if it has ended.</returns>
-    /// <exception cref="KvWriteException">The store has rejected the change.</exception>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="KvWriteException">The store rejected the change.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> TerminateAsync(
         string function,
         string id,
@@ -111,20 +110,20 @@ public interface IWorkflows
     );
 
     /// <summary>
-    /// Runs a workflow again from one of its steps, also if it has ended. The results of earlier steps are
-    /// kept, and those of the step and of later ones are removed. Their effects are not undone.
+    /// Runs a workflow again from one of its steps, even if it has ended. The results of earlier steps are
+    /// kept. The results of the given step and all later steps are removed. Their effects are not undone.
     /// </summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="step">
-    /// <see cref="WorkflowStep.Number"/> of the step. 0 to run the workflow from its start. Null to try again
-    /// whether the code matches the history, without removing steps.
+    /// <see cref="WorkflowStep.Number"/> of the step. 0 to run the workflow from its start. Null to check
+    /// again whether the code matches the history, without removing steps.
     /// </param>
     /// <param name="input">New input of the workflow. Null to keep the input.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or no such step.</returns>
-    /// <exception cref="KvWriteException">The store has rejected the change.</exception>
-    /// <exception cref="StorageException">The node with the workflow cannot be reached.</exception>
+    /// <exception cref="KvWriteException">The store rejected the change.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> RetryAsync(
         string function,
         string id,

@@ -169,8 +169,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     }
 
     /// <summary>
-    /// Sends a message that runs a workflow again. The status changes in the same commit, so that callers
-    /// do not get the earlier end.
+    /// Sends a message that runs a workflow again. The status changes in the same commit, so that callers do
+    /// not see the outcome of the previous run.
     /// </summary>
     private async ValueTask<bool> RestartAsync(Message message, CancellationToken ct)
     {

@@ -1,13 +1,13 @@
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Thrown in the code of a workflow if a step, a call or a child workflow has failed and is not retried. A
+/// Thrown in the code of a workflow if a step, a call or a child workflow failed and will not be retried. A
 /// step that throws this exception itself is not retried.
 /// </summary>
 public sealed class StepFailedException : Exception
 {
     /// <summary>Creates the exception, for a step that must not be retried.</summary>
-    /// <param name="message">Reason of the failure.</param>
+    /// <param name="message">Reason for the failure.</param>
     public StepFailedException(string message)
         : base(message) { }
 
@@ -15,8 +15,7 @@ public sealed class StepFailedException : Exception
         : base(message) => Step = step;
 
     /// <summary>
-    /// Name of the step, or address of the called function. Null if the step itself has created the
-    /// exception.
+    /// Name of the step, or address of the called function. Null if the step itself created the exception.
     /// </summary>
     public string? Step { get; }
 }

@@ -4,8 +4,8 @@ namespace Waverless.Workflows;
 public sealed record StepOptions
 {
     /// <summary>
-    /// Maximum number of attempts, including the first. The delays between them are those of the function's
-    /// retry settings.
+    /// Maximum number of attempts, including the first. The function's retry settings determine the delays
+    /// between attempts.
     /// </summary>
     /// <value>At least 1. Default: null, for the retry settings of the function.</value>
     public int? Attempts { get; init; }

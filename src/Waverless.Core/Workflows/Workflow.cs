@@ -20,16 +20,17 @@ public sealed record Workflow
     public bool HasEnded => State >= WorkflowState.Succeeded;
 
     /// <summary>
-    /// What the workflow waits for, such as <c>event 'decision'</c>. Empty if it has ended.
+    /// Describes the workflow's pending waits, such as <c>event 'decision'</c>. Empty if the workflow has
+    /// ended.
     /// </summary>
     public IReadOnlyList<string> WaitsFor { get; init; } = [];
 
     /// <summary>
-    /// Error that has ended the workflow, or the reason why it needs attention. Otherwise null.
+    /// Error that ended the workflow, or the reason why it needs attention. Otherwise null.
     /// </summary>
     public string? Error { get; init; }
 
-    /// <summary>Result of the workflow. Null unless it has succeeded.</summary>
+    /// <summary>Result of the workflow. Null unless the workflow succeeded.</summary>
     public InvocationResult? Result { get; init; }
 
     /// <summary>Number of steps in the current history.</summary>
@@ -41,13 +42,13 @@ public sealed record Workflow
     /// <summary>Time at which the workflow was started.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>Time at which the workflow has last made progress.</summary>
+    /// <summary>Time at which the workflow last made progress.</summary>
     public DateTimeOffset ChangedAt { get; init; }
 
-    /// <summary>Time at which the workflow has ended. Null if it has not ended.</summary>
+    /// <summary>Time at which the workflow ended. Null if it has not ended.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>Highest number of a step that earlier histories have used.</summary>
+    /// <summary>Highest number of a step that earlier histories used.</summary>
     internal long LastStep { get; init; }
 
     /// <summary>Workflow that waits for the result. Null if there is none.</summary>

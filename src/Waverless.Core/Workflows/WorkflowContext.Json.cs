@@ -6,7 +6,7 @@ using Waverless.Invocations;
 
 namespace Waverless.Workflows;
 
-/// <content>JSON by reflection.</content>
+/// <content>Overloads that serialize JSON with reflection.</content>
 public sealed partial class WorkflowContext
 {
     /// <inheritdoc

@@ -17,8 +17,8 @@ internal delegate Task<InvocationResult> WorkflowCode(
 );
 
 /// <summary>
-/// The context of a workflow. Its methods are recorded, so that the workflow can wait for any time and
-/// continue after a restart.
+/// The context of a workflow. Its methods are recorded, so that the workflow can wait for any length of time
+/// and continue after a restart.
 /// </summary>
 /// <remarks>
 /// The code of a workflow runs again from its start whenever it continues. Recorded steps are not repeated:
@@ -42,7 +42,7 @@ public sealed partial class WorkflowContext
     public FunctionAddress Function { get; }
 
     /// <summary>
-    /// Time of the last step or event that the workflow has received. Use it instead of
+    /// Time of the last step or event that the workflow received. Use it instead of
     /// <c>DateTimeOffset.UtcNow</c>.
     /// </summary>
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Turn.Run.NowMs);
@@ -80,7 +80,9 @@ public sealed partial class WorkflowContext
     /// Returns a new id that is the same whenever the code runs again. Use it instead of
     /// <c>Guid.NewGuid</c>, for example as an idempotency key of another system.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The caller is a step. Create the id before it.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The caller is a step. Create the id before the step.
+    /// </exception>
     public Guid NewGuid()
     {
         Turn.Run.DemandCurrent();
@@ -100,8 +102,8 @@ public sealed partial class WorkflowContext
     /// Code of the step. Its token is cancelled at the timeout of the function and when the node stops.
     /// </param>
     /// <param name="type">JSON metadata of the result.</param>
-    /// <param name="options">Settings for retries. Null for those of the function.</param>
-    /// <exception cref="StepFailedException">The step has failed and is not retried.</exception>
+    /// <param name="options">Settings for retries. Null to use the function's settings.</param>
+    /// <exception cref="StepFailedException">The step failed and will not be retried.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     public async Task<T> Step<T>(
         string name,
@@ -142,8 +144,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Calls a function, and waits until it has succeeded. The function can be of any kind and in any app,
-    /// and is retried with its own settings. If it is a workflow too, it runs as a child of this one.
+    /// Calls a function and waits until it succeeds. The function can be of any kind and in any app, and is
+    /// retried with its own settings. If it is a workflow too, it runs as a child of this one.
     /// </summary>
     /// <param name="function">
     /// Address in the form <c>app/function</c>, or the name of a function in the same app. It must accept
@@ -151,7 +153,7 @@ public sealed partial class WorkflowContext
     /// </param>
     /// <param name="payload">Input of the function.</param>
     /// <returns>The response of the function.</returns>
-    /// <exception cref="StepFailedException">The function has failed and is not retried.</exception>
+    /// <exception cref="StepFailedException">The function failed and will not be retried.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     public Task<InvocationResult> Call(string function, ReadOnlyMemory<byte> payload = default) =>
         Call(function, payload, isJson: false);
@@ -189,8 +191,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Waits for an event that is sent with <see cref="IWorkflows.RaiseEventAsync"/>. An event that has
-    /// arrived earlier is returned at once. Each event is returned once.
+    /// Waits for an event that is sent with <see cref="IWorkflows.RaiseEventAsync"/>. An event that arrived
+    /// earlier is returned at once. Each event is returned once.
     /// </summary>
     /// <param name="name">Name of the event.</param>
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
@@ -235,7 +237,8 @@ public sealed partial class WorkflowContext
 
     /// <summary>
     /// Adds writes and messages that are committed together with the workflow's progress. The function must
-    /// declare them, like every other function. Conditions are not supported: call a function for them.
+    /// declare them, like every other function. Conditions are not supported. To use conditions, call a
+    /// function.
     /// </summary>
     /// <param name="batch">Writes and messages. Keys must be in the partition of the workflow.</param>
     /// <exception cref="ArgumentException">The batch has conditions or timers.</exception>
@@ -267,7 +270,7 @@ public sealed partial class WorkflowContext
 
     /// <summary>
     /// Separates changed code from the code with which running workflows began. Returns false in workflows
-    /// that have already passed this place.
+    /// that have already passed this point.
     /// </summary>
     /// <param name="change">Name of the change.</param>
     public bool Changed(string change)
@@ -282,8 +285,8 @@ public sealed partial class WorkflowContext
     /// </summary>
     /// <param name="current">Version with which new workflows begin.</param>
     /// <param name="oldest">
-    /// Oldest version that the code still contains. Workflows of versions that the code lacks get the state
-    /// <see cref="WorkflowState.NeedsAttention"/>.
+    /// Oldest version that the code still contains. Workflows whose version the code does not contain enter
+    /// the state <see cref="WorkflowState.NeedsAttention"/>.
     /// </param>
     /// <returns>The version. 1 if the workflow began before the code called this method.</returns>
     /// <exception cref="ArgumentOutOfRangeException">
@@ -297,8 +300,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Lets the workflow begin again with an empty history when its code returns. The result of the code is
-    /// then ignored. Events that were not received are kept.
+    /// Restarts the workflow with an empty history when its code returns. The result of the code is then
+    /// ignored. Events that were not received are kept.
     /// </summary>
     /// <typeparam name="T">Type of the input.</typeparam>
     /// <param name="input">Input for the new start.</param>
@@ -307,7 +310,7 @@ public sealed partial class WorkflowContext
         Turn.Run.Next = JsonSerializer.SerializeToUtf8Bytes(input, type);
 
     /// <summary>
-    /// Continues where a task has ended, and not later. Code of the user that does the same with
+    /// Continues synchronously on the thread that completes a task. User code that does the same with
     /// <c>ConfigureAwait(false)</c> then stays on the thread of the workflow.
     /// </summary>
     private static ConfiguredTaskAwaitable<T> Here<T>(Task<T> task) => task.ConfigureAwait(false);
@@ -340,7 +343,7 @@ public sealed partial class WorkflowContext
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw new StepFailedException(
-                $"The step '{step}' has run, but its result cannot be stored as JSON: {failure.Message}"
+                $"The step '{step}' ran, but its result cannot be stored as JSON: {failure.Message}"
             );
         }
     }

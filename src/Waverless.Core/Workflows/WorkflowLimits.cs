@@ -8,17 +8,17 @@ internal static class WorkflowLimits
     /// <summary>Maximum number of steps before a workflow must continue as new.</summary>
     public const int StepsMax = 10_000;
 
-    /// <summary>Number of further steps that compensations can take.</summary>
+    /// <summary>Number of additional steps that compensations can use.</summary>
     public const int CompensationStepsMax = 1_000;
 
     /// <summary>Maximum size of the history in bytes before a workflow must continue as new.</summary>
     public const int HistoryBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>Number of further bytes that compensations can add to the history.</summary>
+    /// <summary>Number of additional bytes that compensations can add to the history.</summary>
     public const int CompensationBytesMax = 1024 * 1024;
 
     /// <summary>
-    /// Size of the history in bytes from which events and long results are no longer recorded.
+    /// Size of the history in bytes at which events and long results are no longer recorded.
     /// </summary>
     public const int StoredBytesMax = 11 * 1024 * 1024;
 
@@ -35,8 +35,8 @@ internal static class WorkflowLimits
     public const int TextCharsMax = 1_024;
 
     /// <summary>
-    /// Maximum size of the input of a call that is kept in the history, in bytes. Longer ones are only in
-    /// the message.
+    /// Maximum size of the input of a call that is kept in the history, in bytes. Longer inputs are stored
+    /// only in the message.
     /// </summary>
     public const int ShownBytesMax = 4 * 1024;
 
@@ -57,7 +57,7 @@ internal static class WorkflowLimits
     /// <summary>
     /// Returns the time until a history is compared with the code again: from 10 seconds to an hour.
     /// </summary>
-    /// <param name="checks">Number of comparisons that have failed since the first one.</param>
+    /// <param name="checks">Number of comparisons that failed after the first one.</param>
     public static TimeSpan RecheckDelay(long checks) =>
         TimeSpan.FromSeconds(Math.Min(10L << (int)Math.Min(checks, 10), 3_600));
 
@@ -73,7 +73,7 @@ internal static class WorkflowLimits
         text.Length <= TextCharsMax ? text : text[..TextCharsMax];
 
     private static string? Refuse(string text, int max, int length) =>
-        length is 0 || length > max ? $"has the length {length}; expected 1 to {max}"
+        length is 0 || length > max ? $"has length {length}; expected 1 to {max}"
         : text.Any(char.IsControl) ? "contains control characters; expected none"
         : text.Contains('/') ? "contains '/'; expected none"
         : null;

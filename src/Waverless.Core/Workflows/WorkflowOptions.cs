@@ -6,8 +6,8 @@ namespace Waverless.Workflows;
 public sealed record WorkflowOptions
 {
     /// <summary>
-    /// Id of the workflow. If there is already a workflow of the same function with this id, no other one is
-    /// started. In an app with several partitions, the id also selects the partition.
+    /// Id of the workflow. If there is already a workflow of the same function with this id, no new workflow
+    /// is started. In an app with several partitions, the id also selects the partition.
     /// </summary>
     /// <value>
     /// Up to 200 bytes in UTF-8, without <c>/</c> and control characters. Default: null, for a new id.

@@ -29,6 +29,6 @@ public sealed record WorkflowQuery
 /// <param name="Workflows">The workflows.</param>
 /// <param name="Next">
 /// Value of <see cref="WorkflowQuery.After"/> for the next page. Null if there are no more workflows. A page
-/// can have fewer workflows than requested although there are more.
+/// can have fewer workflows than requested even if more exist.
 /// </param>
 public sealed record WorkflowPage(IReadOnlyList<Workflow> Workflows, string? Next);

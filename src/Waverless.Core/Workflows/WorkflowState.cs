@@ -3,7 +3,7 @@ namespace Waverless.Workflows;
 /// <summary>State of a workflow. The values are part of the disk format.</summary>
 public enum WorkflowState
 {
-    /// <summary>The workflow runs, or waits for something.</summary>
+    /// <summary>The workflow is running or waiting.</summary>
     Running = 0,
 
     /// <summary>
@@ -12,15 +12,15 @@ public enum WorkflowState
     /// </summary>
     NeedsAttention = 1,
 
-    /// <summary>The workflow has returned.</summary>
+    /// <summary>The workflow completed successfully.</summary>
     Succeeded = 2,
 
-    /// <summary>The workflow has thrown an exception.</summary>
+    /// <summary>The workflow threw an exception.</summary>
     Failed = 3,
 
     /// <summary>The workflow was cancelled.</summary>
     Cancelled = 4,
 
-    /// <summary>The workflow was ended without its compensations.</summary>
+    /// <summary>The workflow was terminated without running its compensations.</summary>
     Terminated = 5,
 }

@@ -19,13 +19,13 @@ public sealed record WorkflowStep
     /// <summary>Name of the step or event, or address of the called function. Can be empty.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Id of the child workflow. Null if the step has called none.</summary>
+    /// <summary>Id of the child workflow. Null if the step did not start a child workflow.</summary>
     public string? Child { get; init; }
 
-    /// <summary>Time at which the step has begun, or the event has arrived.</summary>
+    /// <summary>Time at which the step began or the event arrived.</summary>
     public DateTimeOffset StartedAt { get; init; }
 
-    /// <summary>Time at which the step has ended. Null if it has not ended.</summary>
+    /// <summary>Time at which the step ended. Null if it has not ended.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
     /// <summary>Time at which a pause or a timeout ends. Null if there is none.</summary>
@@ -38,7 +38,7 @@ public sealed record WorkflowStep
     public string? Error { get; init; }
 
     /// <summary>
-    /// Input of the workflow or of a call, or data of an event. Empty if a call had more than 4 KiB.
+    /// Input of the workflow or of a call, or data of an event. Empty if the input of a call exceeded 4 KiB.
     /// </summary>
     public ReadOnlyMemory<byte> Input { get; init; }
 

@@ -18,7 +18,7 @@ public static class WorkflowsExtensions
     /// <param name="options">Id and delay. Null for a new id and no delay.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
-    /// <exception cref="KvWriteException">The store has rejected the workflow.</exception>
+    /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
     public static ValueTask<string> StartAsync<T>(
         this IWorkflows workflows,
         string function,
@@ -60,7 +60,7 @@ public static class WorkflowsExtensions
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or if it has ended.</returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
-    /// <exception cref="KvWriteException">The store has rejected the event.</exception>
+    /// <exception cref="KvWriteException">The store rejected the event.</exception>
     public static ValueTask<bool> RaiseEventAsync<T>(
         this IWorkflows workflows,
         string function,

@@ -15,7 +15,7 @@ internal static class StatusMembers
         }
     }
 
-    /// <summary>Writes a text unless it is null.</summary>
+    /// <summary>Writes a string unless it is null.</summary>
     public static void WriteIfAny(this Utf8JsonWriter json, string name, string? text)
     {
         if (text is not null)
@@ -25,13 +25,13 @@ internal static class StatusMembers
     }
 
     /// <summary>
-    /// Writes JSON as it is, other text as a string, and other bytes as base64 with the suffix
-    /// <c>Base64</c> on the name.
+    /// Writes JSON unchanged, other text as a string, and other bytes as base64 with the suffix <c>Base64</c>
+    /// on the name.
     /// </summary>
     /// <param name="json">The writer, positioned within an object.</param>
     /// <param name="name">Name of the member.</param>
     /// <param name="content">The bytes.</param>
-    /// <param name="mayBeJson">Whether valid JSON is written as it is.</param>
+    /// <param name="mayBeJson">Whether valid JSON is written unchanged.</param>
     public static void WriteContent(
         this Utf8JsonWriter json,
         string name,

@@ -12,7 +12,7 @@ internal static class CriuProbe
     private static readonly TimeSpan _longest = TimeSpan.FromSeconds(30);
 
     /// <summary>Creates a checkpoint of a small process and restores it.</summary>
-    /// <returns>Reason of the failure. Null if the test succeeded.</returns>
+    /// <returns>Reason for the failure. Null if the test succeeded.</returns>
     public static async Task<string?> RunAsync(ICheckpointer checkpointer, string criu)
     {
         var folder = Directory.CreateTempSubdirectory("wvl-criu-").FullName;

@@ -20,7 +20,7 @@ internal sealed class StartBackoff(TimeProvider time)
     /// <summary>Number of consecutive failures.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>Reason of the last failure. Null if there was none.</summary>
+    /// <summary>Reason for the last failure. Null if there was none.</summary>
     public string? Reason { get; private set; }
 
     /// <summary>Remaining delay. Zero if the process can be started now.</summary>

@@ -50,7 +50,7 @@ internal static class DatabaseFailure
             ),
             PostgresErrorCodes.InFailedSqlTransaction => new TransactionFailure(
                 InvocationStatus.Failed,
-                "An earlier SQL statement of the function failed, which has ended its transaction. To "
+                "An earlier SQL statement of the function failed, which ended its transaction. To "
                     + "continue after an error, create a savepoint before the statement and roll back "
                     + "to it."
             ),

@@ -98,7 +98,7 @@ internal sealed class FunctionTransaction(
     /// <summary>Appends an entry to the log and commits the transaction.</summary>
     public async ValueTask<LogOutcome> AppendAsync(LogEntry entry, LogWriter log)
     {
-        // An earlier attempt has failed, because the partition was moving.
+        // An earlier attempt failed because the partition was moving.
         if (Failure is not null)
         {
             return LogOutcome.TransactionFailed;

@@ -97,7 +97,8 @@ internal sealed class CommitApplier
 
         if (_batch.Count == records && IsErasure(commit))
         {
-            // The log contains no values of the key. A revision for this would displace others.
+            // The log contains no values of the key. A revision for this commit would displace other
+            // revisions.
             return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
         }
 

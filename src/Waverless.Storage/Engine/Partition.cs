@@ -203,7 +203,7 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// Replaces the results of commits whose write has failed, and announces the others.
+    /// Replaces the results of commits whose write failed, and announces the others.
     /// </summary>
     private void Decide(
         List<PendingCommit> group,

@@ -22,8 +22,8 @@ internal sealed class TableLoad(
 ) : IDisposable
 {
     /// <summary>
-    /// Default size of a file in bytes. RocksDB scans a whole file for cached pages after each
-    /// megabyte, so that larger files take longer.
+    /// Default size of a file in bytes. RocksDB scans a whole file for cached pages after each megabyte, so
+    /// larger files take longer.
     /// </summary>
     public const long FileBytes = 32 * 1024 * 1024;
 

@@ -50,7 +50,7 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>Adds the changes of an earlier period whose checkpoint has failed.</summary>
+    /// <summary>Adds the changes of an earlier period whose checkpoint failed.</summary>
     public void AddEarlier(ChangedKeys earlier)
     {
         lock (_gate)

@@ -55,8 +55,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     }
 
     /// <summary>
-    /// Stops writing to the log, because the database is deleted after a crash. Only writes that
-    /// are synced to disk still use the log.
+    /// Stops writing to the log, because this database would be deleted after a crash anyway. Only writes
+    /// that are synced to disk still use the log.
     /// </summary>
     public void SkipLog() => RocksDbNative.rocksdb_writeoptions_disable_WAL(_write, 1);
 
@@ -213,7 +213,7 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
         }
     }
 
-    /// <summary>Releases a value that <see cref="Pin"/> has returned.</summary>
+    /// <summary>Releases a value that <see cref="Pin"/> returned.</summary>
     public void Unpin(nint pinned)
     {
         RocksDbNative.rocksdb_pinnable_handle_destroy(pinned);

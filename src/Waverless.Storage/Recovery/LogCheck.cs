@@ -36,7 +36,7 @@ internal static class LogCheck
             return null;
         }
 
-        // Changes that are in table files are not needed in the log.
+        // The log is not needed for changes that are already in table files.
         using var database = RocksDatabase.OpenReadOnly(folder);
         var reached = database.LatestSequence;
         var firstNeeded = database.FirstNeededLog;

@@ -16,8 +16,8 @@ internal static class NodeMeters
     public const int SeriesMax = 10_000;
 
     /// <summary>
-    /// Room for the series of a metric without the labels app and function. Their other labels have
-    /// fewer values. OpenTelemetry allocates the room for all series of a metric at the start.
+    /// Maximum number of series for metrics without the labels app and function. Other labels have fewer
+    /// values. OpenTelemetry allocates memory for all series of a metric in advance.
     /// </summary>
     private const int NodeSeries = 100;
 

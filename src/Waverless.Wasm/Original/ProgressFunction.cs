@@ -15,8 +15,8 @@ internal static class ProgressFunction
     [HostFunction.Define(OriginalFunctions.Module, Name, "iiii:", Report)];
 
     /// <summary>
-    /// Reports how much of the work is done: the first argument of the second one, with a text. An
-    /// empty text is none.
+    /// Reports progress: the first argument is the completed work, and the second is the total. An empty
+    /// string means that there is no description.
     /// </summary>
     private static void Report(GuestContext guest, Span<RawValue> values)
     {

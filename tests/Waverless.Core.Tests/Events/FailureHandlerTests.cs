@@ -4,7 +4,7 @@ using Waverless.Simulation;
 
 namespace Waverless.Events;
 
-/// <summary>Functions that run when another function has failed for good.</summary>
+/// <summary>Functions that run when another function has failed permanently.</summary>
 public sealed class FailureHandlerTests
 {
     private readonly Sim _sim = new();

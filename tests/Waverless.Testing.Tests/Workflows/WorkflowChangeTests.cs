@@ -135,7 +135,7 @@ public sealed class WorkflowChangeTests
 
     [Theory]
     [InlineData(false, "Code: step 'one', end.")]
-    [InlineData(true, "Code: step 'one', end. The code has failed: FormatException: unreadable")]
+    [InlineData(true, "Code: step 'one', end. The code failed: FormatException: unreadable")]
     public async Task Code_that_ends_before_the_end_of_the_history_stops_the_workflow(
         bool throws,
         string error

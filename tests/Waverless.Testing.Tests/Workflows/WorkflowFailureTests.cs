@@ -42,7 +42,7 @@ public sealed class WorkflowFailureTests
         Assert.Equal(
             (
                 WorkflowState.Failed,
-                "IOException: no bank A compensation has failed: IOException: no printer"
+                "IOException: no bank A compensation failed: IOException: no printer"
             ),
             (workflow.State, workflow.Error)
         );

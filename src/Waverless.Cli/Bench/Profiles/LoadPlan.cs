@@ -2,7 +2,7 @@ using Waverless.Cli.Bench.Load;
 
 namespace Waverless.Cli.Bench.Profiles;
 
-/// <summary>A checked load profile.</summary>
+/// <summary>A validated load profile.</summary>
 /// <param name="Stages">Numbers of users over time, beginning with 0.</param>
 /// <param name="Calls">Calls that users make.</param>
 internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<PlannedCall> Calls)
@@ -30,7 +30,7 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
         return 0;
     }
 
-    /// <summary>Selects a call by the shares.</summary>
+    /// <summary>Selects a call, weighted by the shares of the calls.</summary>
     /// <param name="at">Position between 0 and 1.</param>
     public int Select(double at)
     {
@@ -48,7 +48,7 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
     }
 }
 
-/// <summary>A part of a plan.</summary>
+/// <summary>A stage of a load plan.</summary>
 /// <param name="Users">Number of users at the end.</param>
 /// <param name="Length">Duration.</param>
 internal readonly record struct LoadStage(int Users, TimeSpan Length);

@@ -5,7 +5,7 @@ namespace Waverless.Cli.Bench.Profiles;
 /// <summary>The file for <c>waverless bench --profile</c>: users that make several calls.</summary>
 internal sealed record LoadProfile
 {
-    /// <summary>Numbers of users over time. The number changes evenly within a stage.</summary>
+    /// <summary>Numbers of users over time. The number changes linearly within a stage.</summary>
     public required IReadOnlyList<ProfileStage> Stages { get; init; }
 
     public required IReadOnlyList<ProfileCall> Calls { get; init; }
@@ -16,7 +16,7 @@ internal sealed record LoadProfile
     public string? Think { get; init; }
 }
 
-/// <summary>A part of a profile.</summary>
+/// <summary>A stage of a load profile.</summary>
 /// <param name="Users">Number of users at the end of the stage.</param>
 /// <param name="For">Duration, such as <c>30s</c>.</param>
 internal sealed record ProfileStage(int Users, string For);
@@ -30,7 +30,7 @@ internal sealed record ProfileCall
     /// <summary>HTTP method. Null for POST.</summary>
     public string? Method { get; init; }
 
-    /// <summary>Payload: a text, which is sent unchanged, or any other JSON value.</summary>
+    /// <summary>Payload: a string, which is sent unchanged, or any other JSON value.</summary>
     public JsonElement? Payload { get; init; }
 
     public string? Type { get; init; }
@@ -40,6 +40,6 @@ internal sealed record ProfileCall
     /// </summary>
     public double? Share { get; init; }
 
-    /// <summary>Pause after this call. Null for that of the profile.</summary>
+    /// <summary>Pause after this call. Null to use the profile's pause.</summary>
     public string? Think { get; init; }
 }

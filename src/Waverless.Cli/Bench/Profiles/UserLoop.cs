@@ -11,7 +11,7 @@ namespace Waverless.Cli.Bench.Profiles;
 /// <param name="time">The clock.</param>
 internal sealed class UserLoop(LoadPlan plan, IReadOnlyList<ILoadTarget> targets, TimeProvider time)
 {
-    /// <summary>How often a user who is not needed yet checks the number of users.</summary>
+    /// <summary>Interval at which an inactive user checks whether it should start.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Runs all stages, and returns the results of each call in the plan.</summary>
@@ -33,7 +33,7 @@ internal sealed class UserLoop(LoadPlan plan, IReadOnlyList<ILoadTarget> targets
         CancellationToken ct
     )
     {
-        // The same profile leads to the same calls.
+        // The same profile always produces the same calls.
         var random = new Random(user);
         while (time.GetElapsedTime(from) is var at && at < plan.Length)
         {

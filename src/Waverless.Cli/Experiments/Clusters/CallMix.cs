@@ -2,7 +2,7 @@ using Waverless.Cli.Bench.Load;
 
 namespace Waverless.Cli.Experiments.Clusters;
 
-/// <summary>Sends each request equally often to each node, in an order that is always the same.</summary>
+/// <summary>Sends each request equally often to each node, in a fixed order.</summary>
 internal sealed class CallMix : ILoadTarget
 {
     private const int Seed = 340;

@@ -63,7 +63,7 @@ internal sealed class ClusterOptions
     /// <summary>The given options, each after a space. Empty if none was given.</summary>
     public string Arguments { get; }
 
-    /// <summary>Creates the network, and prints which method limits it.</summary>
+    /// <summary>Creates the network and prints the method that is used to limit it.</summary>
     /// <exception cref="ToolException"><c>tc</c> was requested and cannot be used.</exception>
     public async Task<ILimitedNetwork> CreateNetworkAsync(CommandRun run, CancellationToken ct)
     {

@@ -58,7 +58,7 @@ internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
             select (workload, scheduler)
         ).ToList();
 
-        // Without this round, the first scheduler would be measured while .NET still compiles.
+        // Without this round, the first scheduler would be measured while the JIT compiler is still running.
         var warmUp = new LoadSettings
         {
             Callers = WarmUpCallers,

@@ -3,7 +3,7 @@ namespace Waverless.Cli.Experiments.Networks;
 /// <summary>Methods that limit the network between nodes.</summary>
 internal enum NetworkKind
 {
-    /// <summary>Network namespaces and the traffic control of Linux.</summary>
+    /// <summary>Network namespaces and Linux traffic control.</summary>
     Tc,
 
     /// <summary>A relay in the process of the tool.</summary>

@@ -12,7 +12,7 @@ internal sealed record NetworkLimits(long BitsPerSecond, TimeSpan Delay)
     private const long Megabit = 1_000_000;
     private const long Gigabit = 1_000 * Megabit;
 
-    /// <summary>Longest delay. With longer ones, nodes regard each other as lost.</summary>
+    /// <summary>Maximum delay. With a longer delay, nodes consider each other unreachable.</summary>
     public static TimeSpan MaxDelay { get; } = TimeSpan.FromMilliseconds(100);
 
     public static NetworkLimits Default { get; } = new(100 * Megabit, TimeSpan.FromMilliseconds(5));

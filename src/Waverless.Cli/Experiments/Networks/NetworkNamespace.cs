@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace Waverless.Cli.Experiments.Networks;
 
 /// <summary>
-/// A network namespace of Linux. It has no name, and belongs to a child process that ends when its
-/// input ends. So the kernel removes it with its devices even if the tool is killed.
+/// A Linux network namespace. It has no name, and belongs to a child process that ends when its input ends.
+/// The kernel therefore removes the namespace and its devices even if the tool is killed.
 /// </summary>
 internal sealed class NetworkNamespace : IAsyncDisposable
 {

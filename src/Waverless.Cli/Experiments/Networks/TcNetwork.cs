@@ -5,8 +5,8 @@ using Waverless.Cli.Children;
 namespace Waverless.Cli.Experiments.Networks;
 
 /// <summary>
-/// Limits the network with the traffic control of Linux. Each node has its own network namespace,
-/// and another namespace contains the bridge between them. The machine's network is not changed.
+/// Limits the network with Linux traffic control. Each node has its own network namespace, and another
+/// namespace contains the bridge between them. The machine's network is not changed.
 /// </summary>
 internal sealed class TcNetwork : ILimitedNetwork
 {

@@ -124,7 +124,7 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
             ContentType = "application/json",
         };
 
-    /// <summary>Repeats a request until its response contains a text.</summary>
+    /// <summary>Repeats a request until its response contains the expected text.</summary>
     private static Task<string> WaitForAsync(
         HttpMessageInvoker node,
         HttpCall call,

@@ -1,8 +1,8 @@
 namespace Waverless.Apps;
 
 /// <summary>
-/// Keys that contain the indexes of entities. They change together with the entities, so they
-/// start a function only if the literal prefix of its pattern names them.
+/// Keys that contain the indexes of entities. Index keys change whenever the entities do, so they trigger a
+/// function only if the literal prefix of its pattern selects them explicitly.
 /// </summary>
 internal static class IndexKeys
 {

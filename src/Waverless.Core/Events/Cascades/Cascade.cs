@@ -88,8 +88,8 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     }
 
     /// <summary>
-    /// Records that the call itself has ended. All events that the call created directly must have
-    /// been reported before.
+    /// Records that the call itself has ended. Report all events that the call created directly before
+    /// calling this method.
     /// </summary>
     public void RootEnded(bool failed)
     {

@@ -5,7 +5,7 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>An event that has failed for good, for the function that handles the failure.</summary>
+/// <summary>An event that has failed permanently, for the function that handles the failure.</summary>
 public sealed record FailedEvent
 {
     /// <summary>The function that failed.</summary>

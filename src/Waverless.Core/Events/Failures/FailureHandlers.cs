@@ -10,7 +10,7 @@ namespace Waverless.Events;
 internal static class FailureHandlers
 {
     /// <summary>
-    /// Marks the messages for these functions. If one of them fails for good, its dead letter starts no
+    /// Marks the messages for these functions. If one of them fails permanently, its dead letter starts no
     /// other function, so that failures never multiply.
     /// </summary>
     private static ReadOnlySpan<byte> Tag => "dead letter"u8;

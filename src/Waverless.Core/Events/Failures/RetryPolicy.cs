@@ -27,7 +27,7 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// <param name="failedAttempts">Number of failed attempts.</param>
     /// <param name="retry">Retry settings of the function.</param>
     /// <param name="error">Class of the last error.</param>
-    /// <param name="attempts">Maximum number of attempts. Null for that of the settings.</param>
+    /// <param name="attempts">Maximum number of attempts. Null to use the retry settings.</param>
     public TimeSpan? After(
         int failedAttempts,
         FunctionRetry retry,

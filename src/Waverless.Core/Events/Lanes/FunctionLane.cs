@@ -399,7 +399,9 @@ internal sealed class FunctionLane : IDisposable
         }
     }
 
-    /// <summary>Starts a drain for each ready event, so that a slow one does not delay others.</summary>
+    /// <summary>
+    /// Starts a drain for each ready event, so that a slow event does not delay the others.
+    /// </summary>
     public void Wake()
     {
         var drains = 0;

@@ -333,7 +333,7 @@ internal sealed class EventRunner(
     {
         if (job.Caller is not null)
         {
-            // A call of a workflow has no status.
+            // A call made by a workflow has no job status.
             return true;
         }
 

@@ -4,7 +4,7 @@ namespace Waverless.Invocations;
 
 internal sealed partial class FunctionInvoker
 {
-    /// <summary>Maximum number of times that a call follows its partition.</summary>
+    /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
     private const int MovesMax = 3;
 
     /// <summary>

@@ -167,9 +167,9 @@ internal sealed partial class FunctionInvoker
     }
 
     /// <summary>
-    /// Waits on the current thread until the called function has a free slot. Returns null, or the
-    /// reason why the wait has failed. A synchronous guest keeps its thread, and the function that
-    /// it calls runs on the same thread.
+    /// Waits on the current thread until the called function has a free slot. Returns null, or the reason why
+    /// the wait failed. A synchronous guest keeps its thread, and the function that it calls runs on the same
+    /// thread.
     /// </summary>
     private InvocationResult? WaitOnThread(
         DeployedFunction function,
@@ -197,8 +197,7 @@ internal sealed partial class FunctionInvoker
     }
 
     /// <summary>
-    /// Waits until the function has a free slot. Returns null, or the reason why the wait has
-    /// failed.
+    /// Waits until the function has a free slot. Returns null, or the reason why the wait failed.
     /// </summary>
     private async ValueTask<InvocationResult?> WaitForPlaceAsync(
         DeployedFunction function,

@@ -41,8 +41,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     }
 
     /// <summary>
-    /// Returns the innermost invocation of this node that waits for a caller on another node. Null
-    /// if there is none.
+    /// Searches the call chain of a remote caller for the innermost invocation that is waiting on this node.
+    /// Null if there is none.
     /// </summary>
     public Invocation? FindBehind(in Caller caller)
     {

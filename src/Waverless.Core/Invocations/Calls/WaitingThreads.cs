@@ -12,8 +12,8 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Registers a wait. Returns false if the wait would block the last thread while calls that
-    /// occupy the slots need a thread.
+    /// Registers a wait. Returns false if the wait would cause a deadlock: it would block the last free
+    /// thread, and a call that holds one of the awaited slots needs a thread to finish.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

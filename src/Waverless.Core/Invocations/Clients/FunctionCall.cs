@@ -16,13 +16,13 @@ public sealed class FunctionCall<T>
 
     /// <summary>Returns an awaiter for the value.</summary>
     /// <exception cref="InvocationRefusedException">
-    /// The function has failed, or has responded with an HTTP status of 400 or higher.
+    /// The function failed or responded with an HTTP status of 400 or higher.
     /// </exception>
     public TaskAwaiter<T> GetAwaiter() => AsTask().GetAwaiter();
 
     /// <summary>Returns a task for the value, for example for <see cref="Task.WhenAll(Task[])"/>.</summary>
     /// <exception cref="InvocationRefusedException">
-    /// The function has failed, or has responded with an HTTP status of 400 or higher.
+    /// The function failed or responded with an HTTP status of 400 or higher.
     /// </exception>
     public async Task<T> AsTask() => _read(await _running);
 

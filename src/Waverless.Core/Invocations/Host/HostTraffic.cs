@@ -17,7 +17,7 @@ internal struct HostTraffic
     /// <summary>Records the read of a value.</summary>
     /// <param name="bytes">Length of the value.</param>
     /// <param name="mayTravel">
-    /// Whether an event that runs on another node would include the value. The first read of the
+    /// Whether the value would be sent along with an event that runs on another node. The first read of the
     /// value then needs no network call.
     /// </param>
     public void Read(int bytes, bool mayTravel)

@@ -231,8 +231,8 @@ internal sealed partial class InvocationHost
         !runner.Turns.AreFree && _call.Rerun?.Turn is not { IsHeld: true };
 
     /// <summary>
-    /// Waits if another invocation has the exclusive right to commit in the partition. Returns
-    /// null, or the reason why the wait has failed.
+    /// Waits if another invocation has the exclusive right to commit in the partition. Returns null, or the
+    /// reason why the wait failed.
     /// </summary>
     private async ValueTask<InvocationResult?> WaitForTurnsAsync()
     {

@@ -203,7 +203,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         return Buffered;
     }
 
-    /// <summary>Removes the writes of an event that has failed within a batch of events.</summary>
+    /// <summary>Removes the writes of an event that failed within a batch of events.</summary>
     private void DropFailed()
     {
         if (_written is not null)

@@ -53,10 +53,10 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
     /// <summary>Adds the message with the result to the commit that ends the call.</summary>
     /// <param name="commit">Commit that ends the call.</param>
     /// <param name="from">Partition of the commit.</param>
-    /// <param name="hasSucceeded">Whether the function has succeeded.</param>
+    /// <param name="hasSucceeded">Whether the function succeeded.</param>
     /// <param name="type">Media type and head of the response. Null if there is none.</param>
     /// <param name="result">Response of the function, or the error as text.</param>
-    /// <param name="cause">Event that has run the function.</param>
+    /// <param name="cause">Event that triggered the function.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>
     public void Reply(
         Commit commit,

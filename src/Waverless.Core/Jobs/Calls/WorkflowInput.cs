@@ -46,8 +46,8 @@ internal enum WorkflowInputKind
 }
 
 /// <summary>
-/// Describes a message to a workflow. Stored in <see cref="EventRecord.Key"/>. The text consists of
-/// lines: <c>flow</c>, and the properties.
+/// Describes a message to a workflow. Stored in <see cref="EventRecord.Key"/>. The text consists of the line
+/// <c>flow</c>, followed by lines with the properties.
 /// </summary>
 /// <param name="Kind">Purpose of the message.</param>
 /// <param name="Step">Number of the step that the message belongs to. 0 if there is none.</param>

@@ -2,8 +2,8 @@ namespace Waverless.Kv;
 
 /// <summary>
 /// Returns the result of a commit before the commit is durable, if the engine supports it
-/// (<see cref="IEarlyEvents"/>). Only a function whose effects are all part of later commits to the
-/// same partition may use such a result, because these fail if the commit is lost.
+/// (<see cref="IEarlyEvents"/>). Only a function whose effects are all part of later commits to the same
+/// partition may use such a result, because those commits fail if this commit is lost.
 /// </summary>
 internal sealed class EarlyResult
 {

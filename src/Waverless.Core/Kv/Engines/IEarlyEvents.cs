@@ -15,7 +15,7 @@ internal interface IEarlyEvents
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="revision">
-    /// Revision number of the commit. 0 for the newest commit that a read can have returned.
+    /// Revision number of the commit. 0 for the newest commit that a read may have returned.
     /// </param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="StorageException">

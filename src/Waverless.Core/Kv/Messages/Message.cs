@@ -37,8 +37,8 @@ internal sealed record Message(
     public bool IsOfWorkflow { get; init; }
 
     /// <summary>
-    /// Whether the message answers the one that has started its sender. It returns to the depth of that
-    /// message's sender, so that the depth of a cascade does not limit the number of child workflows.
+    /// Whether the message is the reply to a call. A reply has the cascade depth of the original caller, so
+    /// that the depth limit does not restrict the number of child workflows.
     /// </summary>
     public bool IsReply { get; init; }
 

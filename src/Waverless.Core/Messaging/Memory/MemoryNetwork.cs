@@ -38,7 +38,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     public Action<MemoryPacket>? Sent { get; set; }
 
     /// <summary>
-    /// Called with exceptions that handlers of one-way messages and streams have thrown.
+    /// Called with exceptions that handlers of one-way messages and streams throw.
     /// </summary>
     public Action<NodeId, Exception>? Failed { get; set; }
 

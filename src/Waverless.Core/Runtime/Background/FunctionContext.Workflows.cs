@@ -12,7 +12,7 @@ public sealed partial class FunctionContext
     /// <summary>Cancelled when the caller cancels the invocation or the node stops.</summary>
     internal CancellationToken CallerToken => _caller;
 
-    /// <summary>Creates a service scope that is separate from that of the invocation.</summary>
+    /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>
     internal AsyncServiceScope CreateScope() => _environment.Scopes.CreateAsyncScope();
 
     /// <summary>Disposes a scope from <see cref="CreateScope"/>. Logs exceptions of its services.</summary>

@@ -11,7 +11,7 @@ public static class FunctionContextFailureExtensions
     /// <summary>Returns the failed event that started the function.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <exception cref="InvocationRefusedException">
-    /// Something other than a failed event has started the function.
+    /// The function was not started by a failed event.
     /// </exception>
     public static FailedEvent GetFailedEvent(this FunctionContext context)
     {

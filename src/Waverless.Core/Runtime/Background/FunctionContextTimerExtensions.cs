@@ -30,7 +30,7 @@ public static class FunctionContextTimerExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="name">Name of the timer.</param>
     /// <exception cref="ArgumentException">The name is not a valid timer name.</exception>
-    /// <exception cref="InvocationRefusedException">The store has rejected the change.</exception>
+    /// <exception cref="InvocationRefusedException">The store rejected the change.</exception>
     public static ValueTask DeleteTimerAsync(this FunctionContext context, string name)
     {
         ArgumentNullException.ThrowIfNull(context);

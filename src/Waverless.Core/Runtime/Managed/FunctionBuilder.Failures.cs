@@ -5,8 +5,8 @@ namespace Waverless.Runtime.Managed;
 public sealed partial class FunctionBuilder
 {
     /// <summary>
-    /// Adds a trigger for events of other functions that have failed for good. The function is enqueued
-    /// in the commit that creates the dead letter. The payload describes the failure as JSON.
+    /// Adds a trigger for events of other functions that have failed permanently. The function is enqueued in
+    /// the commit that creates the dead letter. The payload describes the failure as JSON.
     /// <see cref="FunctionContextFailureExtensions.GetFailedEvent"/> reads it.
     /// </summary>
     /// <param name="functions">

@@ -19,7 +19,7 @@ public sealed partial class FunctionBuilder
         if (_commit == CommitMode.Immediate || _batch is not null)
         {
             throw Bad(
-                "A workflow commits its progress together with each single message; expected neither "
+                "A workflow commits its progress together with each message; expected neither "
                     + "Commit(CommitMode.Immediate) nor Batch."
             );
         }

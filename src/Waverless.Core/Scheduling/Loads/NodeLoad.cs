@@ -15,8 +15,8 @@ internal sealed record NodeLoad
     public int Queued { get; init; }
 
     /// <summary>
-    /// Expected remaining run time of all running and waiting invocations, in milliseconds of one
-    /// slot.
+    /// Expected remaining run time of all running and waiting invocations, in slot-milliseconds (one slot
+    /// that is busy for 1 ms).
     /// </summary>
     public float BacklogMs { get; init; }
 

@@ -6,19 +6,19 @@ namespace Waverless.Workflows;
 /// </summary>
 internal enum HistoryKind : byte
 {
-    /// <summary>Code of the user with effects outside of the workflow.</summary>
+    /// <summary>User code with side effects outside the workflow.</summary>
     Step = 1,
 
     /// <summary>Call of a function or of a child workflow.</summary>
     Call = 2,
 
-    /// <summary>Pause.</summary>
+    /// <summary>Wait for a fixed time.</summary>
     Sleep = 3,
 
     /// <summary>Wait for an event.</summary>
     Wait = 4,
 
-    /// <summary>Mark of a change in the code.</summary>
+    /// <summary>Marker for a change in the workflow's code.</summary>
     Change = 5,
 
     /// <summary>Writes and messages of the workflow.</summary>
@@ -57,7 +57,7 @@ internal enum HistoryKind : byte
 /// <summary>A step of a workflow, or an input that its code has received.</summary>
 /// <param name="Kind">Kind of the item.</param>
 /// <param name="Step">
-/// Number of the step. For an input, the step that it belongs to, or 0. Numbers are never used again.
+/// Number of the step. For an input, the step that it belongs to, or 0. Numbers are never reused.
 /// </param>
 /// <param name="TimeMs">Time of the item in Unix milliseconds.</param>
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
@@ -82,14 +82,14 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Whether the code has begun the item. False for inputs.</summary>
     public bool IsStep => Kind < HistoryKind.Started;
 
-    /// <summary>Whether the item is a step that ends when it begins.</summary>
+    /// <summary>Whether the item is a step that completes immediately.</summary>
     public bool IsInstant =>
         IsRefused || Kind is HistoryKind.Write or HistoryKind.Change or HistoryKind.Version;
 
     /// <summary>Whether the item is a call that could not be sent.</summary>
     public bool IsRefused => Kind == HistoryKind.Call && Type == Refused;
 
-    /// <summary>Id of the child workflow that the item has started. Null if there is none.</summary>
+    /// <summary>Id of the child workflow that the item started. Null if there is none.</summary>
     public string? Child => Kind == HistoryKind.Call && !IsRefused ? Type : null;
 
     /// <summary>Approximate size of the stored item in bytes.</summary>

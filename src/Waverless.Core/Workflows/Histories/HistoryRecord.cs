@@ -7,8 +7,8 @@ namespace Waverless.Workflows;
 /// <summary>A stored part of a workflow's history. Items can be appended.</summary>
 /// <remarks>
 /// Format: version (1 byte), flags (1 byte), then entries that begin with their kind (1 byte). Kind 0 is the
-/// id of the event during which the following items were added. All other kinds are items. Texts and data
-/// have their length as a prefix. All numbers are LEB128.
+/// id of the event during which the following items were added. All other kinds are items. Strings and data
+/// are length-prefixed. All numbers are LEB128.
 /// </remarks>
 internal sealed class HistoryRecord
 {

@@ -8,8 +8,8 @@ using Waverless.Jobs;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Reads and writes the stored status of workflows. The JSON is part of the disk format. Unknown members
-/// are ignored, so that later versions can add some.
+/// Reads and writes the stored status of workflows. The JSON is part of the disk format. Unknown members are
+/// ignored, so that later versions can add members.
 /// </summary>
 internal static class WorkflowJson
 {
@@ -98,7 +98,7 @@ internal static class WorkflowJson
         }
     }
 
-    /// <summary>Returns the result that consists of a body, and of its media type and head.</summary>
+    /// <summary>Creates a result from a body, its media type and its head.</summary>
     public static InvocationResult ResultOf(ReadOnlyMemory<byte> body, string? type)
     {
         var (contentType, head) = ResponseHead.Split(type);

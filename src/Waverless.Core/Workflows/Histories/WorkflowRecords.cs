@@ -15,7 +15,7 @@ namespace Waverless.Workflows;
 /// <param name="id">Id of the workflow.</param>
 internal sealed class WorkflowRecords(string function, string id)
 {
-    /// <summary>First characters of the keys with the status of workflows.</summary>
+    /// <summary>Prefix of the keys that store the status of workflows.</summary>
     public const string Prefix = "workflow/";
 
     /// <summary>Size in bytes below which the last record is extended instead of adding another one.</summary>
@@ -25,7 +25,7 @@ internal sealed class WorkflowRecords(string function, string id)
     private readonly List<HistoryRecord> _records = [];
     private readonly HashSet<string> _causes = new(StringComparer.Ordinal);
 
-    // Number of records in the store, and number of first records that are stored as they are.
+    // Number of records in the store, and number of leading records that are unchanged.
     private int _stored;
     private int _unchanged;
 
@@ -92,7 +92,7 @@ internal sealed class WorkflowRecords(string function, string id)
         && last.Span.SequenceEqual(_records[^1].Bytes)
         && await store.ReadRecordAsync(KeyOf(_records.Count), ct) is null;
 
-    /// <summary>Returns whether a commit has recorded progress during an event.</summary>
+    /// <summary>Returns whether a commit recorded progress during an event.</summary>
     public bool HasRecorded(string cause) => _causes.Contains(cause);
 
     /// <summary>Adds an item that the code has begun or received. No inputs may be waiting.</summary>
@@ -112,7 +112,7 @@ internal sealed class WorkflowRecords(string function, string id)
     /// <summary>Removes the complete history.</summary>
     public void RemoveAll() => RemoveFrom(0);
 
-    /// <summary>Makes <see cref="WriteTo"/> write all records, so that they get a lifetime.</summary>
+    /// <summary>Makes <see cref="WriteTo"/> write all records, so that they get an expiry time.</summary>
     public void Rewrite() => _unchanged = 0;
 
     /// <summary>Adds the changes to a commit.</summary>

@@ -6,7 +6,7 @@ namespace Waverless.Workflows;
 
 /// <summary>
 /// Reads a page of workflows from the partitions of all apps, one after the other. The end of a page is the
-/// partition and the key at which it has stopped.
+/// partition and the key at which the scan stopped.
 /// </summary>
 internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
 {
@@ -36,7 +36,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             }
             catch (StorageException silent) when (silent.Error == StorageError.Unavailable)
             {
-                // The page has the workflows of the other partitions.
+                // The page still contains the workflows of the other partitions.
             }
 
             key = null;

@@ -17,7 +17,7 @@ internal sealed class OpenStep(HistoryItem item)
     public long Number => item.Step;
 
     /// <summary>
-    /// Completes when the step has ended. The result is null if the time of the step has passed.
+    /// Completes when the step has ended. The result is null if the step's delay or timeout elapsed.
     /// </summary>
     public Task<HistoryItem?> Ended => _ended.Task;
 
@@ -28,8 +28,8 @@ internal sealed class OpenStep(HistoryItem item)
     public int? AttemptsMax { get; init; }
 
     /// <summary>
-    /// Returns the reason why the data of an event cannot end this wait, or null if it can. Null if all data
-    /// can.
+    /// Validates the data of an event: returns the reason why the data cannot end this wait, or null if it
+    /// can. The property is null if any data is accepted.
     /// </summary>
     public Func<ReadOnlyMemory<byte>, string?>? Refuse { get; init; }
 

@@ -52,7 +52,7 @@ internal sealed class RepeatableRandom(ulong seed, WorkflowRun run) : Random(0)
 
     private ulong NextBits()
     {
-        // Recorded steps do not run again, so the numbers that they take would be returned twice.
+        // Not allowed in steps: recorded steps do not run again, so their numbers would be returned twice.
         run.DemandCurrent();
         _state += 0x9E3779B97F4A7C15;
         var bits = _state;

@@ -61,7 +61,9 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
     /// <summary>Makes this the scope of the calling asynchronous method and of the code that it calls.</summary>
     public void Enter() => Running.Value = this;
 
-    /// <summary>Connects to the database, so that the step does not block its thread to do so.</summary>
+    /// <summary>
+    /// Connects to the database, so that the step does not block its thread while connecting.
+    /// </summary>
     public ValueTask ConnectAsync(CancellationToken ct) =>
         Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
 

@@ -3,8 +3,8 @@ using System.Runtime.ExceptionServices;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Runs the code of a workflow on one thread at a time and in a fixed order, so that the code takes the
-/// same way whenever it runs with the same inputs.
+/// Runs the code of a workflow on one thread at a time and in a fixed order, so that the code takes the same
+/// path whenever it runs with the same inputs.
 /// </summary>
 internal sealed class TurnScheduler : SynchronizationContext
 {
@@ -14,7 +14,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
 
     /// <summary>
-    /// Whether code outside of the workflow has continued its code, for example after a bare
+    /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
     /// <c>Task.Delay</c>.
     /// </summary>
     public bool WasDisturbed { get; private set; }
@@ -36,11 +36,11 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     public override SynchronizationContext CreateCopy() => this;
 
-    /// <summary>Runs code, and everything that it starts, until all of it waits.</summary>
+    /// <summary>Runs code, and everything that it starts, until all branches are waiting.</summary>
     public void Run(Action code)
     {
-        // Code that has used ConfigureAwait(false) continues on this thread only if the default scheduler
-        // is current. Otherwise it would continue on the thread pool.
+        // Code that uses ConfigureAwait(false) continues on this thread only if the default scheduler is
+        // current. Otherwise it would continue on the thread pool.
         var running = new Task(() => RunHere(code));
         running.RunSynchronously(TaskScheduler.Default);
         if (running.Exception is { InnerException: { } failure })
@@ -71,8 +71,8 @@ internal sealed class TurnScheduler : SynchronizationContext
     }
 
     /// <summary>
-    /// Runs code that does not belong to the workflow, such as a step of the user. The code continues
-    /// where the node's own code does.
+    /// Runs code that does not belong to the workflow, such as the user code of a step. Its continuations run
+    /// on the same scheduler as the node's own code.
     /// </summary>
     public static T Apart<T>(Func<T> code)
     {

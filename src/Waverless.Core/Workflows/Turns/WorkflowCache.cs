@@ -14,11 +14,11 @@ internal sealed record LoadedWorkflow(
 /// Keeps the recently continued workflows of a function in memory if their histories are long. Otherwise,
 /// each message would run the code with the whole history again. Thread-safe.
 /// </summary>
-/// <remarks>An entry can be outdated. Its user must compare it with the store.</remarks>
+/// <remarks>An entry can be outdated. The caller must compare it with the store.</remarks>
 /// <param name="cachedFrom">Number of items that a history must have to be kept.</param>
 internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.CachedFrom)
 {
-    /// <summary>Number of items from which running the code again takes longer than a commit.</summary>
+    /// <summary>History length, in items, at which replaying the code takes longer than a commit.</summary>
     public const int CachedFrom = 32;
 
     /// <summary>Maximum number of workflows.</summary>

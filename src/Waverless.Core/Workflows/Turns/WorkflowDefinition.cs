@@ -7,7 +7,9 @@ namespace Waverless.Workflows;
 /// <param name="cache">Workflows that are in memory.</param>
 internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 {
-    /// <summary>Number of names of steps with SQL after which all are forgotten.</summary>
+    /// <summary>
+    /// Maximum number of cached names of steps that use SQL. At this limit, the set is cleared.
+    /// </summary>
     private const int SqlStepsKept = 1_000;
 
     private readonly ConcurrentDictionary<string, bool> _sqlSteps = new(StringComparer.Ordinal);

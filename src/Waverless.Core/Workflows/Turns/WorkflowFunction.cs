@@ -71,7 +71,7 @@ internal static class WorkflowFunction
     /// <param name="address">Address of the function.</param>
     /// <param name="code">Code of the workflow.</param>
     /// <param name="configure">Sets keys, limits and further triggers.</param>
-    /// <param name="cachedFrom">Number of items from which a history is kept in memory.</param>
+    /// <param name="cachedFrom">Minimum number of items for a history to be kept in memory.</param>
     public static FunctionRegistration Create(
         string address,
         WorkflowCode code,
@@ -110,8 +110,8 @@ internal static class WorkflowFunction
         };
 
     /// <summary>
-    /// Starts a workflow because of a request, a written key, a timer or a plain message. The payload is the
-    /// input of the workflow. Returns its id.
+    /// Starts a workflow that is triggered by a request, a written key, a timer or a plain message. The
+    /// payload is the input. Returns the id of the workflow.
     /// </summary>
     private static async ValueTask<InvocationResult> StartAsync(FunctionContext context)
     {
@@ -157,8 +157,8 @@ internal static class WorkflowFunction
     }
 
     /// <summary>
-    /// Reads the input of a workflow or the data of an event. Text that is not JSON, such as the key that has started the
-    /// workflow, is accepted for strings.
+    /// Reads the input of a workflow or the data of an event. Text that is not JSON, such as the key that
+    /// started the workflow, is accepted for strings.
     /// </summary>
     public static T Read<T>(ReadOnlyMemory<byte> payload, JsonTypeInfo<T> type) =>
         payload.IsEmpty ? default!

@@ -5,7 +5,7 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;
 
-/// <summary>Creates the messages that start and steer workflows.</summary>
+/// <summary>Creates the messages that start and control workflows.</summary>
 internal static class WorkflowMessage
 {
     /// <summary>Creates the message that starts a workflow.</summary>

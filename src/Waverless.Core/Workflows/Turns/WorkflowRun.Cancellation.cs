@@ -17,7 +17,7 @@ internal sealed partial class WorkflowRun
     private bool _isCancelRequested;
     private bool _isAbandoned;
 
-    // Steps that throw when the last call has ended. Null if no cancellation is waiting for that.
+    // Steps that throw after the last running call ends. Null if no cancellation is pending.
     private List<OpenStep>? _stopped;
 
     public CancellationToken Cancellation => _cancellation.Token;
@@ -53,8 +53,8 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Returns whether a step must not begin while the cancellation waits. The code does not wait for writes
-    /// and marks, so it could not notice that they are missing.
+    /// Returns whether a step must not begin while a cancellation is pending. The code does not wait for
+    /// writes and markers, so it could not detect that they are missing.
     /// </summary>
     private bool IsStopped(HistoryKind kind) =>
         kind switch
@@ -77,7 +77,7 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Moves past the next item if the rest of the history was removed there. Returns whether it was.
+    /// Skips the next item if the history was truncated at that item. Returns whether the item was skipped.
     /// </summary>
     private bool PassAbandoned()
     {

@@ -82,7 +82,7 @@ internal sealed partial class WorkflowRun
         item is { IsStep: true, Kind: not HistoryKind.Change };
 
     /// <summary>
-    /// Moves past the marks of changes that were removed from the code. Returns the next item, or null at the
+    /// Skips the markers of changes that were removed from the code. Returns the next item, or null at the
     /// end of the history.
     /// </summary>
     private HistoryItem? SkipChanges()
@@ -107,6 +107,6 @@ internal sealed partial class WorkflowRun
         Trouble =
             $"The code no longer matches the history at step {Steps + 1}. History: {before}{recorded}. "
             + $"Code: {before}{instead}."
-            + (_undoing is null ? "" : $" The code has failed: {WorkflowLimits.Cut(_undoing)}");
+            + (_undoing is null ? "" : $" The code failed: {WorkflowLimits.Cut(_undoing)}");
     }
 }

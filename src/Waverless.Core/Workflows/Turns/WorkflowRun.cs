@@ -3,11 +3,11 @@ using Waverless.Invocations;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Runs the code of a workflow with the recorded inputs until all of it waits. Does the same whenever the
-/// history is the same. Everything that the code requests is only collected here.
+/// Runs the code of a workflow with the recorded inputs until all branches are waiting. The same history
+/// always produces the same result. This class only collects the code's requests and does not execute them.
 /// </summary>
 /// <param name="history">Steps and inputs so far. New ones are added.</param>
-/// <param name="lastStep">Highest number of a step that earlier histories have used.</param>
+/// <param name="lastStep">Highest number of a step that earlier histories used.</param>
 /// <param name="code">Starts the code with its input.</param>
 internal sealed partial class WorkflowRun(
     List<HistoryItem> history,
@@ -30,7 +30,7 @@ internal sealed partial class WorkflowRun(
     // Position of the next item of the history.
     private int _at;
 
-    // Error because of which the compensations run. Null if they do not run.
+    // Error that triggered the compensations. Null if no compensations are running.
     private string? _undoing;
     private long _undoneFromBytes;
 
@@ -40,7 +40,7 @@ internal sealed partial class WorkflowRun(
     /// <summary>Approximate size in bytes of the items that the code has begun or received.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Highest number of a step that was ever used. Numbers are not used again.</summary>
+    /// <summary>Highest number of a step that was ever used. Numbers are never reused.</summary>
     public long LastStep { get; private set; } =
         history.Aggregate(lastStep, (last, item) => Math.Max(last, item.Step));
 
@@ -56,13 +56,13 @@ internal sealed partial class WorkflowRun(
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
 
-    /// <summary>Whether the code has ended.</summary>
+    /// <summary>Whether the workflow's code has ended.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>Result of the code. Null if it has failed or not ended.</summary>
+    /// <summary>Result of the code. Null if the code failed or has not ended.</summary>
     public InvocationResult? Result { get; private set; }
 
-    /// <summary>Error of the code. Null if it has succeeded or not ended.</summary>
+    /// <summary>Error of the code. Null if the code succeeded or has not ended.</summary>
     public string? Error { get; private set; }
 
     /// <summary>Whether the workflow was cancelled.</summary>
@@ -313,7 +313,7 @@ internal sealed partial class WorkflowRun(
     }
 
     /// <summary>
-    /// Continues the code that waits for a step. Without the context, code that has used
+    /// Continues the code that waits for a step. Without the context, code that uses
     /// <c>ConfigureAwait(false)</c> continues here too, and not on the thread pool.
     /// </summary>
     private void Continue(Action end)
@@ -353,7 +353,7 @@ internal sealed partial class WorkflowRun(
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
-                error += $" A compensation has failed: {Describe(failure)}";
+                error += $" A compensation failed: {Describe(failure)}";
             }
         }
 
@@ -373,7 +373,7 @@ internal sealed partial class WorkflowRun(
 
     /// <summary>
     /// Returns the wait that receives an event. Newer waits come first, because the code may have abandoned
-    /// older ones with <c>Task.WhenAny</c>. Waits that began together are in their order.
+    /// older ones with <c>Task.WhenAny</c>. Waits that began together keep their original order.
     /// </summary>
     private OpenStep? WaitFor(string name) =>
         _open
@@ -400,7 +400,7 @@ internal sealed partial class WorkflowRun(
         {
             throw new InvalidOperationException(
                 "The context of a workflow can be used only by the workflow's own code, not in a step or "
-                    + "after waiting for a task that the context has not returned."
+                    + "after waiting for a task that the context did not return."
             );
         }
     }

@@ -16,7 +16,7 @@ internal sealed partial class WorkflowTurn
     // Number of items of the history that are in the records.
     private int _saved;
 
-    // Whether there are results or effects that must be stored before a further step begins.
+    // Whether there are results or effects that must be stored before another step begins.
     private bool _mustSave;
 
     // Whether the next commit must contain the status, even if the turn does not end with it.
@@ -95,7 +95,7 @@ internal sealed partial class WorkflowTurn
         return !_mustSave;
     }
 
-    /// <summary>Commits as many of the new items as needed for the rest to fit into the last commit.</summary>
+    /// <summary>Commits new items until the remaining items fit into the final commit.</summary>
     private async ValueTask SaveAllAsync()
     {
         while (!Save())
@@ -122,7 +122,7 @@ internal sealed partial class WorkflowTurn
             <= WorkflowLimits.WritesPerCommit
         && _effectBytes + bytes <= WorkflowLimits.BytesPerCommit;
 
-    /// <summary>Ends the turn. The node commits the batch when the invocation has returned.</summary>
+    /// <summary>Ends the turn. The node commits the batch after the invocation returns.</summary>
     /// <param name="loaded">The workflow, if it can stay in memory. Otherwise null.</param>
     private async ValueTask<InvocationResult> CommitAsync(LoadedWorkflow? loaded)
     {

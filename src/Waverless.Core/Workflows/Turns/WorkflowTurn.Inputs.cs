@@ -37,7 +37,7 @@ internal sealed partial class WorkflowTurn
         inputs = [.. _records.Waiting];
         if (_records.HasRecorded(_cause))
         {
-            // An earlier attempt has recorded the message, and was interrupted afterwards.
+            // An earlier attempt recorded the message and was then interrupted.
             return !_status.HasEnded && HasStarted;
         }
 
@@ -66,7 +66,7 @@ internal sealed partial class WorkflowTurn
         var received = Received();
         if (_status.HasEnded || !HasStarted)
         {
-            // An event waits for the start. A late result is needed if the workflow is retried.
+            // An event is kept until the workflow starts. A late result is needed if the workflow is retried.
             if (received is not null && Lifetime is not { Ticks: <= 0 })
             {
                 _records.AppendWaiting(_cause, received);
@@ -102,8 +102,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Returns the remaining time if the message has covered only a part of a long pause. Otherwise null. The
-    /// message of a shorter pause is on time, also if the clock was set back.
+    /// Returns the remaining time if the message covered only a part of a long pause. Otherwise null. The
+    /// message of a shorter pause counts as on time, even if the clock was set back.
     /// </summary>
     private TimeSpan? TimeLeft() =>
         _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
@@ -162,7 +162,7 @@ internal sealed partial class WorkflowTurn
 
     /// <summary>
     /// Removes a step and all later ones from the history, so that the code runs again from there. Returns
-    /// the inputs that the remaining steps have received later.
+    /// the inputs that the remaining steps received after that point.
     /// </summary>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
@@ -205,7 +205,7 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Sends the messages that end the unfinished pauses again, because a workflow that has ended drops them.
+    /// Resends the messages that end unfinished pauses, because an ended workflow drops these messages.
     /// </summary>
     private void RestartPauses(IEnumerable<HistoryItem> items)
     {

@@ -68,7 +68,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Sends the cancellation to the child workflows. They can get it again if the node stops now.
+    /// Sends the cancellation to the child workflows. They may receive it twice if the node stops at this
+    /// point.
     /// </summary>
     private async ValueTask CancelChildrenAsync()
     {
@@ -80,7 +81,7 @@ internal sealed partial class WorkflowTurn
                 continue;
             }
 
-            // A child that is not started yet gets the cancellation after its start.
+            // A child that has not started yet receives the cancellation after it starts.
             var batch = _effects.GetValueOrDefault(call.Step, _batch);
             batch.Add(
                 new Message(

@@ -5,7 +5,7 @@ using Waverless.Invocations;
 
 namespace Waverless.Workflows;
 
-/// <content>Runs the steps that consist of code of the user.</content>
+/// <content>Runs the steps that consist of user code.</content>
 internal sealed partial class WorkflowTurn
 {
     private readonly Queue<StepEnd> _ended = new();
@@ -14,8 +14,8 @@ internal sealed partial class WorkflowTurn
     private int _running;
 
     /// <summary>
-    /// Whether further steps must begin in another invocation, because this one has taken half of its time
-    /// or the node stops.
+    /// Whether further steps must begin in another invocation, because this invocation has used half of its
+    /// timeout or the node is stopping.
     /// </summary>
     private bool IsLate =>
         Stops.IsCancellationRequested
@@ -90,7 +90,7 @@ internal sealed partial class WorkflowTurn
             _ = ExecuteAsync(step, scope, usesSql, _abandoned.Token);
             if (!usesSql && scope.Transaction is not null)
             {
-                // The next step could block this thread until the connection of this one is free.
+                // The next step could block this thread until the connection of this step is released.
                 return;
             }
         }
@@ -139,7 +139,7 @@ internal sealed partial class WorkflowTurn
 
     /// <summary>
     /// Passes the outcome of a step to the code. Returns false if the step must run again, because the node
-    /// has cancelled it.
+    /// cancelled it.
     /// </summary>
     private async ValueTask<bool> RecordAsync(StepEnd end)
     {

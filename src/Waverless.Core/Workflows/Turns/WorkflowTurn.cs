@@ -8,11 +8,11 @@ using Waverless.Runtime;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Continues a workflow because of one message. Runs its code until all of it waits for later messages.
-/// Then, one commit contains the new history, the messages and writes of the workflow, and the completion
-/// of the message.
+/// Continues a workflow in response to one message. Runs its code until all branches are waiting for later
+/// messages. Then, one commit contains the new history, the messages and writes of the workflow, and the
+/// completion of the message.
 /// </summary>
-/// <param name="context">The invocation that the message has started.</param>
+/// <param name="context">The invocation that the message started.</param>
 /// <param name="input">The message.</param>
 /// <param name="definition">Code of the workflow.</param>
 internal sealed partial class WorkflowTurn(
@@ -66,7 +66,7 @@ internal sealed partial class WorkflowTurn(
 
     /// <summary>Continues the workflow.</summary>
     /// <exception cref="InvocationRefusedException">
-    /// The store has failed or rejected the progress. The message must be processed again.
+    /// The store failed or rejected the commit. The message must be processed again.
     /// </exception>
     public async ValueTask<InvocationResult> RunAsync()
     {
@@ -184,8 +184,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Cancels a workflow whose code does not match its history. Removes the history from the difference on,
-    /// so that the compensations of the steps before can run.
+    /// Cancels a workflow whose code does not match its history. Truncates the history at the first mismatch,
+    /// so that the compensations of the earlier steps can run.
     /// </summary>
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
@@ -206,7 +206,7 @@ internal sealed partial class WorkflowTurn(
     /// <summary>Keeps a workflow in memory if it can continue from there.</summary>
     private void Keep(LoadedWorkflow? loaded)
     {
-        // Code that holds services must get new ones, because these are disposed with the turn.
+        // Code that holds services must resolve them again, because services are disposed when the turn ends.
         if (
             loaded is { Run: { IsOver: false, Trouble: null }, Records.Waiting: [] }
             && _ownScope is null
@@ -232,7 +232,7 @@ internal sealed partial class WorkflowTurn(
         }
     }
 
-    /// <summary>Adds the state in which the workflow is now.</summary>
+    /// <summary>Adds the current state of the workflow.</summary>
     private void Conclude(bool isPaused)
     {
         _status = _status with { Steps = _run.Steps };
@@ -270,7 +270,7 @@ internal sealed partial class WorkflowTurn(
             _records.AppendWaiting(_cause, item);
         }
 
-        // Code that matches can arrive with a deployment, or when the partition moves to another node.
+        // Matching code can become available with a deployment, or when the partition moves to another node.
         var isRecheck = input.Kind == WorkflowInputKind.Recheck;
         var wasStopped = _status.State == WorkflowState.NeedsAttention;
         if (_run.DivergedAt is not null && (isRecheck || !wasStopped))

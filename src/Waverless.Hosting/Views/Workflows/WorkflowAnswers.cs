@@ -8,7 +8,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Lists, shows and steers the workflows of all nodes for the management API.</summary>
+/// <summary>Lists, shows and manages the workflows of all nodes for the management API.</summary>
 internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
 {
     private const string Expected =
@@ -73,7 +73,7 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
     }
 
     /// <summary>
-    /// Changes a workflow. The answer says whether the workflow could be changed.
+    /// Changes a workflow. The response indicates whether the workflow could be changed.
     /// </summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
