@@ -245,8 +245,8 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     }
 
     /// <summary>
-    /// Returns the object that makes normal starts faster. Null if that is not supported for the
-    /// artifact type.
+    /// Returns the provider of files that speed up starts without a checkpoint. Null if the artifact
+    /// type has no such files.
     /// </summary>
     private StartFileProvider? Learned(StartPlan plan, AppPackage package, StartFolder starts)
     {

@@ -52,7 +52,7 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
     private EngineCore Core =>
         _core ?? throw new InvalidOperationException("The storage engine was not opened.");
 
-    /// <summary>Whether the engine rejects commits like one whose disk is full.</summary>
+    /// <summary>Whether the engine simulates a full disk and rejects commits.</summary>
     internal bool IsFull
     {
         get => _isFull;

@@ -18,9 +18,9 @@ internal sealed class IdleWait(TestSession session, Node node)
 
     private TimeSpan Limit => session.Options.Timeout;
 
-    /// <summary>Waits until nothing runs that can run without a later time.</summary>
+    /// <summary>Waits until all work that is due at the current time has finished.</summary>
     /// <param name="canMove">
-    /// Whether the clock moves next, so that functions may wait for it.
+    /// Whether the clock is advanced next. If so, functions that wait for a timer count as idle.
     /// </param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="TimeoutException">The node is still busy after the time limit.</exception>
@@ -61,8 +61,8 @@ internal sealed class IdleWait(TestSession session, Node node)
             var end = session.Clock.GetUtcNow() + by;
             while (session.Clock.TryMoveToNext(end))
             {
-                // The node has timers that fire every second. Functions that wait for the clock do not change
-                // when one of these fires, so there is nothing to wait for.
+                // The node's own timers fire every second. Waiting for the node to become idle is
+                // necessary only if an application timer has fired or new work has started.
                 var changes = session.Activity.Changes;
                 var isOfApplication = session.Clock.FireDue();
                 var hasStarted = changes != session.Activity.Changes && !session.Activity.IsIdle;
@@ -83,7 +83,7 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
     }
 
-    /// <summary>Throws if events have failed that were not reported before.</summary>
+    /// <summary>Throws if there are failed events that have not been reported yet.</summary>
     /// <exception cref="FailedEventsException">There are such events.</exception>
     public async Task ThrowIfFailedAsync(CancellationToken ct)
     {
@@ -125,8 +125,8 @@ internal sealed class IdleWait(TestSession session, Node node)
     }
 
     /// <summary>
-    /// Returns whether nothing runs. Gives code of the application that a timer has continued the
-    /// opportunity to start, because the node cannot count this code.
+    /// Returns whether the node is idle. Yields to the thread pool first, so that application code that
+    /// a timer has resumed can start. The node does not track such code.
     /// </summary>
     private async Task<bool> IsIdleAsync()
     {

@@ -11,7 +11,8 @@ namespace Waverless.Testing;
 public sealed class TestFaults
 {
     /// <summary>
-    /// Environment variable with the seed of the only run of <see cref="RepeatAsync"/>.
+    /// Name of the environment variable that makes <see cref="RepeatAsync"/> run the test only once,
+    /// with the seed that the variable contains.
     /// </summary>
     public const string SeedVariable = "WAVERLESS_TEST_SEED";
 
@@ -42,7 +43,7 @@ public sealed class TestFaults
     }
 
     /// <summary>
-    /// Lets the next invocations of a function fail before its code runs. Events are retried.
+    /// Makes the next invocations of a function fail before its code runs. Events are retried.
     /// </summary>
     /// <param name="function">Address of the function, as <c>app/function</c>.</param>
     /// <param name="times">Number of invocations.</param>
@@ -50,24 +51,25 @@ public sealed class TestFaults
         Plan(function, InvocationFault.Failure, times);
 
     /// <summary>
-    /// Lets the node crash after the code of a function has run, and before its writes are committed.
-    /// The code of an event therefore runs again, and has its effects outside of the store twice.
+    /// Simulates a node crash after a function has run but before its writes are committed. A function
+    /// that an event started runs again, so its side effects outside the store happen twice.
     /// </summary>
     /// <inheritdoc cref="Fail"/>
     public void CrashBeforeCommit(string function, int times = 1) =>
         Plan(function, InvocationFault.CrashBeforeCommit, times);
 
     /// <summary>
-    /// Lets the node crash after a function has committed. A caller gets an error, although the
-    /// function took effect. Events of functions that commit each write immediately run again.
+    /// Simulates a node crash after a function has committed. The caller gets an error although the
+    /// writes took effect. If the function commits each write immediately, its event is processed
+    /// again.
     /// </summary>
     /// <inheritdoc cref="Fail"/>
     public void CrashAfterCommit(string function, int times = 1) =>
         Plan(function, InvocationFault.CrashAfterCommit, times);
 
     /// <summary>
-    /// Adds random failures and crashes to functions that are started by events. The same seed
-    /// causes the same ones. Calls of the test itself are not affected.
+    /// Adds random failures and crashes to functions that are started by events. The same seed causes
+    /// the same faults. Functions that the test calls directly are not affected.
     /// </summary>
     /// <param name="seed">Seed, for example from <see cref="RepeatAsync"/>.</param>
     /// <param name="share">Share of the invocations that are affected, from 0 to 1.</param>
@@ -126,8 +128,8 @@ public sealed class TestFaults
                 return InvocationFault.None;
             }
 
-            // Depends only on the function and the number of its runs, because the order of the
-            // functions can differ.
+            // The fault depends only on the seed, the function and its run count, because the order in
+            // which functions run can vary.
             var run = _runs[call.Address] = _runs.GetValueOrDefault(call.Address) + 1;
             var random = new Random(HashOf($"{seed} {call.Address} {run}"));
             return random.NextDouble() >= share ? InvocationFault.None

@@ -13,7 +13,7 @@ public sealed record TestInvocation
     /// <summary>Address of the function.</summary>
     public required FunctionAddress Function { get; init; }
 
-    /// <summary>What started the function.</summary>
+    /// <summary>Kind of trigger that started the function.</summary>
     public required TriggerKind Trigger { get; init; }
 
     /// <summary>

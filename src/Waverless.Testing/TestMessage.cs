@@ -18,7 +18,10 @@ public sealed record TestMessage
     /// <summary>Time at which the message was sent, on the clock of the test.</summary>
     public required DateTimeOffset Sent { get; init; }
 
-    /// <summary>Time at which the message is delivered. Later than its sending if it is delayed.</summary>
+    /// <summary>
+    /// Time at which the message is due. For a delayed message, this is later than the time it was
+    /// sent.
+    /// </summary>
     public required DateTimeOffset Due { get; init; }
 
     /// <summary>The message as UTF-8 text.</summary>
@@ -29,6 +32,6 @@ public sealed record TestMessage
     /// <exception cref="JsonException">The message is not valid JSON for the type.</exception>
     public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, JsonSerializerOptions.Web);
 
-    /// <summary>Describes the message for the messages of failed assertions.</summary>
+    /// <summary>Returns a description of the message for assertion failures.</summary>
     public override string ToString() => $"{Function}: {Text}";
 }

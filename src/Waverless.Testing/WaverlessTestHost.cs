@@ -47,12 +47,14 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     public InvocationLog Invocations => _session.Recorder.Completed;
 
     /// <summary>
-    /// Invocations that failed and therefore had no effect. Those of events are retried when the
-    /// time of the retry is reached.
+    /// Invocations that failed and therefore had no effect. A failed event is retried when the clock
+    /// reaches its retry time.
     /// </summary>
     public InvocationLog FailedInvocations => _session.Recorder.Failed;
 
-    /// <summary>Messages that were sent, in their order, also those that are not due yet.</summary>
+    /// <summary>
+    /// Messages in the order in which they were sent, including messages that are not due yet.
+    /// </summary>
     public IReadOnlyList<TestMessage> Messages => _session.Recorder.Messages;
 
     /// <summary>Failures and crashes that the test plans.</summary>
@@ -210,8 +212,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     ) => Read<T>(await Invoke(function, user, payload, ct));
 
     /// <summary>
-    /// Waits until no function runs and no event waits that is due at the current time, including
-    /// all events that they start.
+    /// Waits until no function is running and all events that are due at the current time are
+    /// processed, including further events that they cause.
     /// </summary>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="FailedEventsException">
@@ -240,7 +242,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         await _idle.ThrowIfFailedAsync(ct);
     }
 
-    /// <summary>Forgets all recorded invocations and messages.</summary>
+    /// <summary>Clears all recorded invocations and messages.</summary>
     public void ClearRecords() => _session.Recorder.Clear();
 
     /// <summary>
@@ -281,7 +283,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
 
     private async Task<InvocationResult> RunAsync(InvocationRequest request, CancellationToken ct)
     {
-        // A call with a token of its own would otherwise continue after the node has stopped.
+        // Link the tokens, so that a call with the caller's token is also cancelled when the node
+        // stops.
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
             ct,
             _node.Runner.Stopping

@@ -8,8 +8,8 @@ public sealed class WaverlessTestOptions
     public DateTimeOffset StartTime { get; set; } = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>
-    /// Longest real time that the host waits for a function or until it is idle, before the test
-    /// fails.
+    /// Maximum real time to wait for a function to end or for the host to become idle. After this time,
+    /// the test fails.
     /// </summary>
     /// <value>Default: 30 seconds.</value>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);

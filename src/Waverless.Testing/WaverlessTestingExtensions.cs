@@ -5,7 +5,7 @@ using Waverless.Testing;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Prepares a host for tests that another library starts.</summary>
+/// <summary>Extension methods for testing a host that another library starts.</summary>
 public static class WaverlessTestingExtensions
 {
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);

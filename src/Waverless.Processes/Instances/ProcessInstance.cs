@@ -24,7 +24,7 @@ internal sealed class ProcessInstance(GuardedProcess process, ProcessConnection 
     public AppServer? Http => _http;
 
     /// <summary>
-    /// Callers that are using the process. The process is not stopped while it has callers.
+    /// Counts the callers that are using the process. The process is not stopped while it has callers.
     /// </summary>
     public InFlight Users { get; } = new();
 

@@ -49,7 +49,8 @@ internal sealed class KvTranslation
     public void Forget(ulong id) => _asked.TryRemove(id, out _);
 
     /// <summary>
-    /// Returns the reply for the library. Null if another answer is needed first.
+    /// Returns the reply for the library. Null if the reply needs the answer to a further protocol
+    /// request.
     /// </summary>
     public static KvResponse? Answer(PendingKvRequest asked, Frame answer)
     {
@@ -110,8 +111,9 @@ internal sealed class KvTranslation
     private static ByteString KeyOf(KeyRange? range) => range?.Start ?? ByteString.Empty;
 
     /// <summary>
-    /// Returns the existing values among the requested ones, each only once, so that the reply is
-    /// not longer than the stored value. The library itself detects missing values.
+    /// Returns the values at the requested indexes, each only once, so that the reply is not longer
+    /// than the stored value. Indexes without a value are skipped, because the library detects them
+    /// itself.
     /// </summary>
     private static KvGetResponse Choose(IReadOnlyList<ByteString> values, IEnumerable<uint> indexes)
     {

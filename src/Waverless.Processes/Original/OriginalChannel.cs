@@ -202,7 +202,7 @@ internal sealed class OriginalChannel(
     }
 
     /// <summary>
-    /// Returns the full id of a call. The library returns only the lower 32 of its 64 bits.
+    /// Returns the 64-bit id of a call from its lower 32 bits, which are all that the library sends.
     /// </summary>
     private ulong CallOf(uint task)
     {

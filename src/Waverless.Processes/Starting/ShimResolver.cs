@@ -30,7 +30,7 @@ internal sealed class ShimResolver
         return File.Exists(program) ? program : plan.Program;
     }
 
-    /// <summary>Runs the program to get its own path.</summary>
+    /// <summary>Runs a shim to get the path of the program behind it.</summary>
     private static async Task<string> AskAsync(StartPlan plan)
     {
         string[]? question = Path.GetFileName(plan.Program) switch

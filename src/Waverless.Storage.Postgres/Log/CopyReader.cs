@@ -94,7 +94,7 @@ internal static class CopyReader
 
             while (hasHeader && TryTake(ref rest, into))
             {
-                // The loop condition passes each complete record on.
+                // TryTake in the loop condition passes each complete record to the log reader.
             }
 
             reader.AdvanceTo(rest.Start, rest.End);

@@ -100,7 +100,7 @@ internal static class LogStatements
         RETURNING checkpoint
         """;
 
-    // The lock blocks the next epoch and the next checkpoint, but not the commits of this epoch.
+    // The row lock blocks the start of a new epoch or checkpoint, but not commits in the current epoch.
     private const string Current = """
         WITH mine AS (
             SELECT id FROM wv_partition WHERE id = $1 AND epoch = $2 AND checkpoint = $3

@@ -20,9 +20,9 @@ internal sealed class PostgresLog(
 ) : ISharedLog
 {
     /// <summary>
-    /// Mean size in bytes of the values from which on a checkpoint is read in the order of its keys.
-    /// The engine then writes it faster. For many small records, the order costs the database more
-    /// than it saves.
+    /// Minimum mean value size in bytes at which a checkpoint is read in key order, which lets the
+    /// engine write it faster. For many small records, sorting in the database takes more time than it
+    /// saves.
     /// </summary>
     private const long OrderedValueBytesMin = 32 * 1024;
 

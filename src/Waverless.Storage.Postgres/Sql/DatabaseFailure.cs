@@ -54,7 +54,8 @@ internal static class DatabaseFailure
                     + "continue after an error, create a savepoint before the statement and roll back "
                     + "to it."
             ),
-            // Connection errors, exhausted resources, a server that shuts down, and a standby.
+            // SQLSTATE codes for connection errors, exhausted resources, server shutdown and read-only
+            // standbys.
             ['0', '8', ..] or ['5', '3', ..] or ['5', '7', ..] or "25006" => new TransactionFailure(
                 InvocationStatus.Unavailable,
                 $"The database is unavailable: {error.MessageText} ({error.SqlState})."

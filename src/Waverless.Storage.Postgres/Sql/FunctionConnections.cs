@@ -45,7 +45,7 @@ internal sealed class FunctionConnections : IAsyncDisposable
         }
     }
 
-    /// <summary>Does the same as <see cref="OpenAsync"/>, but blocks the thread.</summary>
+    /// <summary>Opens a connection synchronously. See <see cref="OpenAsync"/>.</summary>
     public NpgsqlConnection Open(CancellationToken ct)
     {
         _free.Wait(ct);

@@ -42,7 +42,9 @@ internal sealed class FunctionTransaction(
 
     public Task Idle { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Sets the failure if there is none yet. Returns the first one.</summary>
+    /// <summary>
+    /// Records a failure unless one is already recorded. Returns the recorded failure.
+    /// </summary>
     public TransactionFailure Fail(TransactionFailure failure) => Failure ??= failure;
 
     public async ValueTask<bool> CompleteAsync()
@@ -208,7 +210,7 @@ internal sealed class FunctionTransaction(
     {
         try
         {
-            // Throws after the transaction has ended.
+            // The IsolationLevel getter throws if the transaction has ended.
             _ = transaction.IsolationLevel;
             return false;
         }

@@ -97,8 +97,9 @@ internal sealed class CommitApplier
 
         if (_batch.Count == records && IsErasure(commit))
         {
-            // The log contains no values of the key. A revision for this commit would displace other
-            // revisions.
+            // The change log contains no values of the key, so there is nothing to erase. The commit
+            // gets no revision, because its log record would push an older record out of the change
+            // log.
             return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
         }
 

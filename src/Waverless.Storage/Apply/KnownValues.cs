@@ -5,13 +5,15 @@ using Waverless.Kv;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Headers of values that commits of a partition have recently checked. They are always equal to
-/// the stored ones, because only commits change values. After a failed write, they are discarded
+/// Caches the headers of values that commits of a partition have recently checked. The cache always
+/// matches the store, because only commits change values. After a failed write, the cache is discarded
 /// together with the <see cref="PartitionState"/>. Not thread-safe.
 /// </summary>
 internal sealed class KnownValues
 {
-    /// <summary>Maximum number of keys. One more key replaces all of them.</summary>
+    /// <summary>
+    /// Maximum number of cached keys. Adding a key to a full cache clears the cache first.
+    /// </summary>
     public const int KeysMax = 4_096;
 
     private readonly Dictionary<byte[], OldValue?> _values = new(SpanKeyComparer.Instance);
@@ -20,8 +22,8 @@ internal sealed class KnownValues
     public int Count => _values.Count;
 
     /// <summary>
-    /// Finds the header of a key's value. Returns false if it must be read. The header is null if
-    /// the key has no value.
+    /// Finds the cached header of a key's value. Returns false if the key is not cached. The header is
+    /// null if the key has no value.
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, out OldValue? header) =>
         _values.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out header);
@@ -38,8 +40,8 @@ internal sealed class KnownValues
     }
 
     /// <summary>
-    /// Applies the changes of an accepted commit. Called after all its operations, because its
-    /// events depend on the previous values.
+    /// Updates the cache with the changes of an accepted commit. Called after all operations of the
+    /// commit are applied, because the commit's events depend on the previous values.
     /// </summary>
     public void Apply(Commit commit, ulong revision)
     {
@@ -70,7 +72,8 @@ internal sealed class KnownValues
             }
             else
             {
-                // The effect of the other operations depends on the previous value or the time.
+                // Remove the key from the cache, because the result of this operation depends on the
+                // previous value or the time.
                 known.Remove(o.Key);
             }
         }

@@ -14,7 +14,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     /// <summary>Store time of the current commit, in Unix milliseconds.</summary>
     public long StoreTimeMs { get; set; }
 
-    /// <summary>Headers that need no read of the store. Null if all of them must be read.</summary>
+    /// <summary>Cache of value headers. Null if every header must be read from the store.</summary>
     public KnownValues? Known { get; set; }
 
     /// <summary>
@@ -33,7 +33,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     /// </summary>
     public bool TryGet(KeyArea area, ReadOnlySpan<byte> key, out OldValue found)
     {
-        // Records of the platform are rarely read twice.
+        // Only app data is cached, because system records are rarely read twice.
         var known = area == KeyArea.Data ? Known : null;
         if (known?.TryGet(key, out var header) != true)
         {

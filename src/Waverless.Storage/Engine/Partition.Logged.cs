@@ -32,8 +32,8 @@ internal sealed partial class Partition
         how.IncludesUnconfirmed ? null : Queue?.OpenConfirmed();
 
     /// <summary>
-    /// Does the same for reads of events. Ready events are announced early, so readers must see
-    /// them.
+    /// Opens a snapshot of the confirmed commits for reading events. Null if the read can use the
+    /// newest state, as for ready events, which are announced before the log confirms them.
     /// </summary>
     /// <exception cref="StorageException">The copy can no longer be used.</exception>
     public IKeyspaceView? OpenConfirmed(EventState state) =>
@@ -60,7 +60,8 @@ internal sealed partial class Partition
             var end = Apply(group, first);
             if (log.IsLost)
             {
-                // The decisions may depend on a copy that was being deleted.
+                // The results of the applied commits are unreliable, because the local copy of the
+                // partition may have been deleted while they were applied.
                 return;
             }
 

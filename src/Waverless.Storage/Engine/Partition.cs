@@ -128,8 +128,8 @@ internal sealed partial class Partition
     public bool IsDeleted => _isDeleted;
 
     /// <summary>
-    /// Starts to record the keys that commits write. Null ends the recording. The change log is not
-    /// trimmed while keys are recorded.
+    /// Starts recording the keys that commits write, or stops recording if the argument is null. The
+    /// change log is not trimmed while keys are recorded.
     /// </summary>
     public void Record(TouchedKeys? touched)
     {
@@ -260,7 +260,8 @@ internal sealed partial class Partition
 
     private void Announce(Revision revision, Commit commit, SkippedOrdinals skipped)
     {
-        // If the copy was lost, the next owner loads the events from the log.
+        // Nothing is announced if the local copy of the partition was lost. The next owner then loads
+        // the events from the shared log.
         var hasNews = commit.EventCount + commit.CompletionCount > 0 || commit.HasDeadlines;
         if (hasNews && Log is not { IsLost: true })
         {

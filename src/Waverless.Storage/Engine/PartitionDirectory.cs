@@ -216,7 +216,10 @@ internal sealed class PartitionDirectory(EngineContext context)
         }
     }
 
-    /// <summary>Cancels an import and deletes the imported data.</summary>
+    /// <summary>
+    /// Drop the files before deleting the range. Dropping a file can expose older records in other
+    /// files, which the range deletion then removes.
+    /// </summary>
     /// <exception cref="StorageException">The write failed.</exception>
     public void Abandon(uint number)
     {
@@ -243,8 +246,8 @@ internal sealed class PartitionDirectory(EngineContext context)
                 return;
             }
 
-            // Must happen first. A commit or a checkpoint that read the deleted data would otherwise
-            // change the shared log.
+            // Detach the shared log before deleting the data. Otherwise, a commit or a checkpoint that
+            // read the deleted data could change the shared log.
             partition.Log?.Abandon();
             var batch = new RecordBatch();
             WriteName(batch.Delete(NameBytes(id)), id);

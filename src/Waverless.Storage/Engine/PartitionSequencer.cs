@@ -260,7 +260,8 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         {
             if (groups == 1)
             {
-                // The caller must not apply the commits of others.
+                // Continue asynchronously, so that the first caller's thread does not apply the commits
+                // of other callers.
                 await Task.Yield();
             }
 

@@ -15,7 +15,8 @@ internal interface IKeyspace : IKeyspaceView
     WriteOutcome Write(RecordBatch batch, bool sync);
 
     /// <summary>
-    /// Starts to write many records in the order of their keys. Null if batches are as fast.
+    /// Starts a bulk load of records in key order. Null if a bulk load is no faster than batches in
+    /// this keyspace.
     /// </summary>
     TableLoad? BeginLoad() => null;
 

@@ -1,14 +1,15 @@
 namespace Waverless.Storage.Keyspaces;
 
 /// <summary>
-/// A snapshot with several users. It is closed when each of them has disposed it. Thread-safe.
+/// A reference-counted snapshot, which is closed when its last reference is disposed. Thread-safe.
 /// </summary>
 internal sealed class SharedView(IKeyspaceView view) : IKeyspaceView
 {
     private int _users = 1;
 
     /// <summary>
-    /// Adds a user, who must dispose the returned view. Another user must still have it open.
+    /// Adds a reference to the snapshot, which must still be open. The caller must dispose the returned
+    /// view.
     /// </summary>
     public SharedView Share()
     {

@@ -106,7 +106,7 @@ internal sealed class TableLoad(
         Path.Combine(store, FolderPrefix + Path.GetRandomFileName());
 
     /// <summary>
-    /// Deletes the files of loads that a crash has interrupted. The store must have no running ones.
+    /// Deletes the files of bulk loads that a crash interrupted. No load may be running in the store.
     /// </summary>
     public static void DeleteAbandoned(string store)
     {
@@ -127,7 +127,7 @@ internal sealed class TableLoad(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The files only take up space until the store is opened again.
+            // Ignore the error. The remaining files are deleted when the store is next opened.
         }
     }
 

@@ -14,8 +14,8 @@ namespace Waverless.Storage.Logs;
 internal sealed class LogImport(EngineContext context, uint number) : ILogReader, IDisposable
 {
     /// <summary>
-    /// Size in bytes of the first records of the checkpoint, which are written in batches. For a
-    /// small partition, this is faster than to sync a file.
+    /// Number of bytes at the start of a checkpoint that are written in batches instead of table files.
+    /// For a small partition, batches are faster than syncing a file.
     /// </summary>
     public const int BatchedBytesMax = 16 * 1024 * 1024;
 
@@ -30,7 +30,9 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     private int _keyBytes = MovedKeys.NumberBytes;
     private long _batchedBytes;
 
-    /// <summary>Keys that the log entries contain. The checkpoint lacks their changes.</summary>
+    /// <summary>
+    /// Keys that the log entries change. These changes are not in the checkpoint yet.
+    /// </summary>
     public ChangedKeys Changed { get; } = new();
 
     /// <summary>Number of log entries that were read.</summary>
@@ -114,7 +116,7 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     public void Dispose() => _load?.Dispose();
 
     /// <summary>
-    /// Makes the records of the checkpoint visible. Later records must replace them.
+    /// Makes the bulk-loaded checkpoint records visible, so that records written later overwrite them.
     /// </summary>
     private void CompleteLoad()
     {

@@ -49,7 +49,8 @@ internal sealed class LogQueue(
     public ulong Applied => Volatile.Read(ref _applied);
 
     /// <summary>
-    /// Waits until the queue has room for another group, or until it is empty.
+    /// Waits until the queue has room for another group or, if <c>untilEmpty</c> is true, until the
+    /// queue is empty.
     /// </summary>
     public ValueTask WaitAsync(bool untilEmpty)
     {
@@ -65,7 +66,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Adds a group whose records the engine's copy already contains, or that has none.
+    /// Adds a group that needs no write to the engine's copy, because the group's records are already
+    /// written or the group has no records.
     /// </summary>
     public void Add(LoggedGroup group)
     {
@@ -86,15 +88,16 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Adds a group of commits and writes its records to the engine's copy. Returns the outcome of
-    /// a failed write if the commits have no effect. The caller must then answer them.
+    /// Adds a group of commits and writes its records to the engine's copy. If that write fails and the
+    /// commits have no effect, returns the failure, and the caller must complete the commits with it.
     /// </summary>
     public WriteOutcome Write(LoggedGroup group, RecordBatch batch)
     {
         group.Records = batch.Encoded.ToArray();
         var isFirst = Begin(group);
 
-        // Sent before the records are written to the copy, so that the database works meanwhile.
+        // Send the entry first, so that the database write runs in parallel with the write to the local
+        // copy.
         var sending = isFirst ? SendAsync([group]) : default;
         var written = context.Keyspace.Write(batch, sync: false);
         if (!written.IsWritten)
@@ -196,7 +199,8 @@ internal sealed class LogQueue(
             group.Before = new SharedView(context.Keyspace.OpenSnapshot());
             _unconfirmed.Add(group);
 
-            // Must be visible before the records are, so that readers notice them.
+            // Increment the counter before the records are written, so that readers detect unconfirmed
+            // records.
             Volatile.Write(ref _written, _written + 1);
             var isFirst = !_isSending;
             _isSending = true;
@@ -247,8 +251,7 @@ internal sealed class LogQueue(
                 log.Lose(outcome);
             }
 
-            // The next entry is sent first, so that the database works while the results are
-            // returned.
+            // Send the next entry first, so that the database writes it while the results are returned.
             var next = log.IsLost ? null : Take(mayEnd: false);
             sending = next is null ? default : SendAsync(next);
             Settle(sent, log.OutcomeOf(outcome));
@@ -276,8 +279,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Returns the waiting groups. Null if there are none. The queue is then idle if
-    /// <paramref name="mayEnd"/> is true.
+    /// Removes and returns the waiting groups. If there are none, returns null and, if
+    /// <paramref name="mayEnd"/> is true, marks the queue as idle.
     /// </summary>
     private List<LoggedGroup>? Take(bool mayEnd)
     {

@@ -98,7 +98,8 @@ internal sealed class PartitionCheckpoint(
 
     private IEnumerable<MovedRecord> Read(ChangedKeys changed, IKeyspaceView view)
     {
-        // If the copy was deleted before the snapshot was taken, the snapshot lacks the records.
+        // Fail if the local copy of the partition was deleted, because the snapshot may then lack its
+        // records.
         DemandOpen();
         foreach (var (from, to) in changed.Ranges)
         {

@@ -101,7 +101,8 @@ internal sealed class PartitionLog
 
         if (outcome != LogOutcome.Written || _isLost)
         {
-            // If the copy was deleted in the meantime, the commit is in the log nevertheless.
+            // A commit that the log has stored succeeds even if the local copy was deleted in the
+            // meantime.
             return OutcomeOf(outcome);
         }
 

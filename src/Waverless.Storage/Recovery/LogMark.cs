@@ -134,7 +134,8 @@ internal sealed class LogMark : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // The file keeps the last known manifest.
+                // Ignore the error. The mark file keeps the manifest number and length that were last
+                // recorded.
             }
         }
     }

@@ -21,7 +21,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
     /// <summary>Always UTC, so that tests have the same result on every machine.</summary>
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    /// <summary>Whether code of a running function has set a timer.</summary>
+    /// <summary>Whether a running function has set a timer.</summary>
     public bool HasFunctionTimer
     {
         get
@@ -99,8 +99,8 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
     }
 
     /// <summary>
-    /// Fires the timers that are due, in the order of their due times. Returns whether code of the
-    /// application has set any of them.
+    /// Fires the timers that are due, in the order of their due times. Returns whether any of these
+    /// timers belongs to the application.
     /// </summary>
     public bool FireDue()
     {
@@ -115,7 +115,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
             {
                 isOfApplication = true;
 
-                // Code of the application can block the thread.
+                // Application callbacks run on another thread, because they may block.
                 RunSoon(timer.Fire);
             }
         }

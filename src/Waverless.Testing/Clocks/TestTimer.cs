@@ -61,7 +61,7 @@ internal sealed class TestTimer : ITimer
         return true;
     }
 
-    /// <summary>Continues with a timer of the system.</summary>
+    /// <summary>Switches to a system timer, which runs in real time.</summary>
     public void RunFreely(TimeSpan dueTime)
     {
         var timer = new Timer(static self => ((TestTimer)self!).Fire(), this, -1, -1);

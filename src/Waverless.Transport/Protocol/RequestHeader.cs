@@ -18,8 +18,8 @@ internal readonly record struct RequestHeader(
     private const int SpanIdBytes = 8;
 
     /// <summary>
-    /// Length of a trace state that must be propagated according to W3C Trace Context. Longer ones
-    /// are omitted.
+    /// Maximum length of a trace state in bytes, which is the length that W3C Trace Context requires to
+    /// be propagated. Longer trace states are omitted.
     /// </summary>
     private const int TraceStateBytesMax = 512;
 

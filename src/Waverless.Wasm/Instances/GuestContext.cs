@@ -192,7 +192,7 @@ internal sealed unsafe class GuestContext : IDisposable
         IsOver(App.Time.GetTimestamp(), out status, out message);
 
     /// <summary>
-    /// Does the same as the other overload, with a timestamp that the caller has already read.
+    /// Returns whether the deadline has passed at the given timestamp or the invocation was cancelled.
     /// </summary>
     internal bool IsOver(long now, out InvocationStatus status, out string message)
     {

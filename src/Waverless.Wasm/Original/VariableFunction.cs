@@ -19,7 +19,8 @@ internal static class VariableFunction
     [HostFunction.Define(OriginalFunctions.Module, Name, "iiii:i", Read)];
 
     /// <summary>
-    /// Copies the value of a variable as far as it fits, and returns its whole length in bytes.
+    /// Copies as much of a variable's value as fits into the guest's buffer, and returns the value's
+    /// full length in bytes.
     /// </summary>
     private static void Read(GuestContext guest, Span<RawValue> values)
     {

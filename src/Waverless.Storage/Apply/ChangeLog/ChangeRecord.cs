@@ -48,7 +48,7 @@ internal sealed class ChangeRecord
     /// <summary>Adds a change that set a key's value.</summary>
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        // An index entry repeats the value of its entity.
+        // The value of an index entry is not logged, because it is a copy of the entity's value.
         if (value.Length > ValueBytesMax || IndexKeys.Contains(key))
         {
             Append(SetByReference, key, 0);

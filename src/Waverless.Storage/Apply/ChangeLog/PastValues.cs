@@ -9,7 +9,8 @@ namespace Waverless.Storage.Apply;
 internal static class PastValues
 {
     /// <summary>
-    /// Adds the changed records of the log to a batch. They still show when the key was written.
+    /// Rewrites the change log records that contain values of a key, and adds them to a batch. The
+    /// rewritten records omit the values but still show when the key was written.
     /// </summary>
     public static void Remove(
         IKeyspaceView keyspace,
@@ -75,8 +76,8 @@ internal static class PastValues
     }
 
     /// <summary>
-    /// Returns whether a changed key is the given one, or one of its index entries, which can have a
-    /// copy of its value in older records.
+    /// Returns whether a changed key is the given key or one of its index entries. In older log
+    /// records, index entries can contain a copy of the key's value.
     /// </summary>
     private static bool Concerns(ReadOnlySpan<byte> changed, ReadOnlySpan<byte> key) =>
         changed.SequenceEqual(key) || (IndexKeys.Contains(changed) && changed.EndsWith(key));
