@@ -34,11 +34,10 @@ internal static class HealthRoutes
             .AllowAnonymous();
 
     /// <summary>
-    /// Maps <c>/health</c> with a lower precedence than all routes of the host except its
-    /// fallbacks, because many hosts have a route <c>/health</c> of their own. The path is a
-    /// parameter that accepts only this value, so that a literal route takes precedence, and the
-    /// order lets routes with parameters take precedence too. If the node owns the root, the route
-    /// has the default order, because <c>/{app}</c> also matches this path.
+    /// Maps <c>/health</c> so that a <c>/health</c> route of the host takes precedence, but a fallback
+    /// route does not. The pattern is a constrained parameter, which ranks below literal routes, and the
+    /// route's order ranks it below routes with parameters. If the node owns the root, the route keeps the
+    /// default order, because <c>/{app}</c> also matches this path.
     /// </summary>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

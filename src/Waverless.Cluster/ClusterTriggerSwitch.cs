@@ -41,9 +41,7 @@ internal sealed class ClusterTriggerSwitch(
 
     private static ReadOnlySpan<byte> Running => "running"u8;
 
-    /// <summary>
-    /// Key of the metadata revision of the last command that this node has applied.
-    /// </summary>
+    /// <summary>Key that stores the revision of the last command that this node has applied.</summary>
     private string Done => $"{Record}/{self}";
 
     /// <summary>Whether triggers are paused on this node.</summary>

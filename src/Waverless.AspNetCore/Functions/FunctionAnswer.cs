@@ -44,7 +44,7 @@ internal static class FunctionAnswer
             contentType = context.Response.ContentType;
         }
 
-        // The caller must not mistake a refusal for success.
+        // Error responses are sent without the cascade report, whose success status would hide the error.
         var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest;
         return result.Cascade is { } cascade && !isRefused
                 ? CascadeAnswer.WriteAsync(context, body, contentType, cascade)

@@ -105,7 +105,7 @@ internal static class OwnRoutes
                 ]);
         }
 
-        // Lets the host's own endpoints with the same path answer the other methods.
+        // The order lets the host's own endpoints with the same path handle the other HTTP methods.
         routes
             .Map(pattern, context => FunctionMethods.RefuseAsync(context, same))
             .WithOrder(1)

@@ -44,8 +44,8 @@ internal sealed class FailureDetails
         || await details._signIn.FindAsync(context) is not null;
 
     /// <summary>
-    /// Applies the rules of function calls to a request that the host's own endpoint answers with
-    /// the result of a function.
+    /// Applies the visibility rules for failure details to a request whose endpoint belongs to the host and
+    /// returns the result of a function.
     /// </summary>
     public static void ApplyTo(HttpContext context)
     {

@@ -112,7 +112,8 @@ internal static class NodeHost
         waverless.Configure(options =>
         {
             options.Scheduler = scheduler.Name;
-            // The relay forwards only TCP, and its results must be comparable with those of tc.
+            // Use TCP with both the relay and tc, so that their results are comparable. The relay supports
+            // only TCP.
             options.Transport = TransportKind.Tcp;
         });
     }

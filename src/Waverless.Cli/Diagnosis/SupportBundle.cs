@@ -62,7 +62,8 @@ internal static class SupportBundle
             }
             catch (ToolException e)
             {
-                // A node without a cluster has no members, and older nodes have fewer routes.
+                // Store the error instead of failing. A single node has no member list, and older nodes
+                // lack some routes.
                 text = JsonSerializer.Serialize(e.Message, SupportJson.Default.String);
             }
 

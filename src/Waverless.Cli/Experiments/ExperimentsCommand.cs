@@ -27,7 +27,7 @@ internal static class ExperimentsCommand
         Length = TimeSpan.FromSeconds(2),
     };
 
-    // The cluster has twelve runs, and is warmed up before the first one.
+    // The cluster experiment consists of twelve runs, and the cluster is warmed up before the first run.
     private static readonly LoadSettings WholeInCluster = new()
     {
         WarmUp = TimeSpan.FromSeconds(0.5),

@@ -9,7 +9,8 @@ namespace Waverless.Cli.Live;
 internal sealed class LiveScreen : IDisposable
 {
     /// <summary>
-    /// Also disables line wrapping, because wrapped lines would push others off the screen.
+    /// Escape sequence that switches to the alternate screen, hides the cursor and disables line wrapping.
+    /// Wrapped lines would push other lines off the screen.
     /// </summary>
     private const string Enter = "\e[?1049h\e[?25l\e[?7l";
     private const string Leave = "\e[?7h\e[?25h\e[?1049l";

@@ -26,7 +26,7 @@ internal sealed class EventPlacer(
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    // Starts at the boot id, so that numbers of an earlier start of the node are not used again.
+    // Run numbers start at the boot id, so that a restarted node does not reuse earlier numbers.
     private ulong _lastRun = bootId;
 
     public CallPlace PlaceOf(DeployedFunction function, PartitionId home)

@@ -85,8 +85,8 @@ internal sealed class EventRequests(
         wire.Value = null;
         if (!function.Gate.TryEnter())
         {
-            // The value would be outdated after the wait, and waiting events must not hold its
-            // memory.
+            // Discard the value that was sent with the event. The value could be outdated after the wait,
+            // and would use memory while the event waits.
             value = null;
             if (await WaitAsync(function, ct) is { } refused)
             {
@@ -119,7 +119,7 @@ internal sealed class EventRequests(
         }
         catch (TimeoutException)
         {
-            // The function may have ended just after the time had passed.
+            // The function may have completed just after the timeout.
             if (!running.IsCompleted)
             {
                 _ = _overdue.KeepAsync(from, wire.Run, running);
@@ -148,7 +148,8 @@ internal sealed class EventRequests(
                 && runner.Stopping.IsCancellationRequested
             )
             {
-                // The attempt does not count, because this node has ended it.
+                // This node cancelled the function because the node is stopping, so the attempt does not
+                // count as a failure.
                 result = result with
                 {
                     Status = InvocationStatus.Unavailable,

@@ -79,7 +79,7 @@ internal sealed class NodeLossNotifier
             }
             catch (ObjectDisposedException)
             {
-                // The response arrived at the same time.
+                // The request has already completed and disposed its token source.
             }
         }
 

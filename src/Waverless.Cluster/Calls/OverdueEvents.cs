@@ -52,7 +52,7 @@ internal sealed class OverdueEvents(TimeProvider time)
         }
         catch (TimeoutException)
         {
-            // The function may have ended just after the time had passed.
+            // The function may have completed just after the timeout.
             if (!running.IsCompleted)
             {
                 return PeerCodec.Reply(new RunReply { Overdue = true });

@@ -136,8 +136,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         await stream.Output.CompleteAsync();
         var (result, isOther) = await AnswerAsync(stream, ct);
         return !isOther ? Answered(result)
-            // Part of the streamed payload was already consumed, so the call cannot run on this
-            // node.
+            // A payload stream that was partly read cannot be used for another attempt.
             : payload.Reader is not null ? OfOtherVersion(node, call, CallFailure.None)
             : OfOtherVersion(node, call, CallFailure.OtherVersion);
     }

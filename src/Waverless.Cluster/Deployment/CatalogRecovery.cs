@@ -67,7 +67,7 @@ internal sealed class CatalogRecovery(
         record.Active = hash;
         record.Preparing = "";
 
-        // No node has seen this number, so acknowledgements of earlier deployments do not count.
+        // Use a new deployment number, so that acknowledgements of earlier deployments are ignored.
         record.Deployment = record.ActiveDeployment = Math.Max(last, record.Deployment) + 1;
         if (record.Versions.All(version => version.Hash != hash))
         {

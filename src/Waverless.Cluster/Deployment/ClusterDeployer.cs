@@ -161,9 +161,8 @@ internal sealed class ClusterDeployer(
     }
 
     /// <summary>
-    /// Keeps a package that belongs to a version of an app, and deletes any other package. A
-    /// package that still seems to be in deployment is left for a later cleanup, because the node
-    /// that deployed it may have failed.
+    /// Deletes an uploaded package unless it belongs to a stored version of an app. A package whose version
+    /// is still being prepared is left for a later cleanup.
     /// </summary>
     private async Task SettleAsync(Upload upload, List<AppRecord> records, CancellationToken ct)
     {

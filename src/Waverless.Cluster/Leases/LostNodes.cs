@@ -7,8 +7,8 @@ namespace Waverless.Cluster.Leases;
 internal sealed class LostNodes
 {
     /// <summary>
-    /// Maximum time between two readings of the registry. After a longer gap, all nodes get the
-    /// full time again, because the database was probably unavailable to them as well.
+    /// Maximum time between two reads of the registry. After a longer gap, the renewal timeout restarts for
+    /// all nodes, because the database was probably unavailable to them as well.
     /// </summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(3);
 

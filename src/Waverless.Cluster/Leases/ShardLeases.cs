@@ -140,7 +140,7 @@ internal sealed class ShardLeases
     {
         while (!_parts.Stopping.IsCancellationRequested && !_isLeaving)
         {
-            // A change during a step starts the next step immediately.
+            // If the registry changes during an iteration, the next iteration starts immediately.
             var wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             Volatile.Write(ref _wake, wake);
             try

@@ -22,7 +22,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
     private readonly Lock _gate = new();
 
-    // Epoch of each shard in the registry, and the one in which this node last loaded the shard.
+    // For each shard: its current epoch in the registry, and the epoch in which this node last loaded it.
     private readonly long[] _epochs = new long[IClusterRegistry.ShardCount];
     private readonly long[] _loadedIn = new long[IClusterRegistry.ShardCount];
 
@@ -41,8 +41,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public void Started() => _hasStarted = true;
 
     /// <summary>
-    /// Called after the registry was read. Closes the shards that another node has owned since this
-    /// node loaded them, so that they are loaded again.
+    /// Called after the registry was read. Closes each shard whose owner has changed since this node loaded
+    /// it, so that the shard is loaded again.
     /// </summary>
     public void Learn(RegistryView view)
     {
@@ -180,7 +180,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         var heads = await parts.Database.Log.FindAsync(shards, parts.Stopping);
         await LoadAsync(heads);
 
-        // Commits that completed while their partition was closed may have left events behind.
+        // Discard events that were queued by commits that completed while their partition was closed.
         foreach (var head in heads)
         {
             Forget(head.Partition);
@@ -188,7 +188,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // The node has already determined the partitions whose events it loads at startup.
+            // The node's startup does not load the events of these partitions, so load them once the node
+            // is ready.
             await parts.Ready;
         }
 
@@ -218,9 +219,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         }
     }
 
-    /// <summary>
-    /// Starts to serve a loaded shard, unless another node has owned it since the load began.
-    /// </summary>
+    /// <summary>Starts to serve a loaded shard, unless its owner has changed since the load began.</summary>
     private void Open(int shard, long epoch)
     {
         lock (_gate)

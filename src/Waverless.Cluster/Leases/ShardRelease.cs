@@ -164,8 +164,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>
-    /// Returns whether a shard can be released now. A running node first loads a shard that it does
-    /// not serve, because it can revoke the locks of the shard only then.
+    /// Returns whether a shard can be released now. Unless the node is leaving, a closed shard must be
+    /// loaded first, because only the locks of a loaded shard can be revoked.
     /// </summary>
     private bool MayRelease(int shard) => IsLeaving || !parts.Owners.IsClosed(shard);
 

@@ -18,8 +18,8 @@ internal readonly record struct MergedDeadLetters(
         int limit
     )
     {
-        // A node with more dead letters than it returned may have some of them between those of
-        // other nodes. The merged page must therefore end where the first such page ends.
+        // If a node has another page, its remaining dead letters may sort before those that other nodes
+        // returned. The merged page therefore ends at the lowest id at which any node's page was cut off.
         var ends = pages.Select(item => item.Page.Next).OfType<DeadLetterId>().ToList();
         var letters = pages
             .SelectMany(item => item.Page.Letters.Select(letter => (item.Node, Letter: letter)))

@@ -40,7 +40,7 @@ internal sealed class ClusterDeadlocks(
         var others = view().Nodes.Where(node => node.Id != self).Select(node => AskAsync(node.Id));
         var replies = await Task.WhenAll(others.ToList());
 
-        // All nodes sort the waits in the same way, so that they select the same waits to end.
+        // All nodes sort the lock waits in the same order, so that they choose the same deadlock victims.
         var waits = replies
             .SelectMany(reply => reply)
             .Concat(readOwn())

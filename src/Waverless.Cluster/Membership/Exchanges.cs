@@ -79,8 +79,8 @@ internal sealed class Exchanges(
             }
         }
 
-        // If the node already has another member in its view, it receives the remaining members
-        // from that member.
+        // One seed is enough if this node already knows another member, which will report the remaining
+        // members.
         var count = Math.Min(table.Present > 0 ? 1 : SeedsAtOnce, unmet.Count);
         for (var i = 0; i < count; i++)
         {

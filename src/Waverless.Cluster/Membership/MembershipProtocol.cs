@@ -271,8 +271,8 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>
-    /// Chooses a higher boot number if a ping was addressed to an earlier process of this node with
-    /// a higher boot number. Both processes use the same address, so the earlier one has ended.
+    /// Raises this node's boot number if a ping was addressed to a higher one. That number belongs to an
+    /// earlier process, which must have ended because this process now uses its address.
     /// </summary>
     private void OutbidIfOver(ulong boot)
     {

@@ -59,7 +59,8 @@ internal sealed class Prober(
         _next = now + health.Stretch(options.ProbePeriod);
         if (table.Present == 0)
         {
-            // There is no node to probe, so no missing response can show that this node is slow.
+            // With no other nodes to probe, there is no evidence that this node is slow, so its health
+            // score improves.
             health.Better();
         }
         else if (order.Next(entry => !IsProbed(entry)) is { } target)

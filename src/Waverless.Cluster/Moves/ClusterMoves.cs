@@ -150,7 +150,8 @@ internal sealed class ClusterMoves
                 await Task.Delay(MoveLimits.SweepEvery, _parts.Time, _parts.Stopping);
                 if (_parts.Members.IsReplaced)
                 {
-                    // Registering again would make the moves of the later process fail.
+                    // Another process has replaced this one. If this process registered again, the shard
+                    // moves of the new process would fail.
                     return;
                 }
 

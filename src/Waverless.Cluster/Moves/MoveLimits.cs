@@ -21,7 +21,8 @@ internal static class MoveLimits
     public const int RoundsMax = 5;
 
     /// <summary>
-    /// Number of remaining records at which the shards are closed to copy the rest.
+    /// Number of changed records that may still be uncopied when a move closes its shards for the final
+    /// copy.
     /// </summary>
     public const int TailMax = 512;
 

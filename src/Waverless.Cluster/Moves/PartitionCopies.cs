@@ -33,8 +33,8 @@ internal sealed class PartitionCopies(MoveParts parts)
             return true;
         }
 
-        // Opens a snapshot only to read the revision, because older versions of a node support no
-        // other request for it.
+        // The snapshot is opened only to read the owner's revision. Older nodes support no other request
+        // that returns the revision.
         var answer = await parts.Peers.AskAsync(
             owner,
             ClusterMessages.Snapshot,

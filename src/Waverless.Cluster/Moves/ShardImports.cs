@@ -69,8 +69,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                     }
                     else if (import.IsFinished)
                     {
-                        // The node has received some of the shards in another move. The keeper
-                        // deletes the partitions of the others.
+                        // This node has received some of the import's shards in another move. ShardKeeper
+                        // deletes the partitions of the remaining shards.
                         _imports.Remove(move);
                     }
                 }
@@ -250,8 +250,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
                 parts.Passed(which);
 
-                // The registration is read before the response is sent, so a later registration
-                // makes the move fail.
+                // The reply contains the revision of this node's current registration. If the node
+                // registers again later, the move fails.
                 var reply = new ImportReply { Greeting = parts.Follower.Greeting };
                 return new(PeerCodec.Reply(reply));
             }

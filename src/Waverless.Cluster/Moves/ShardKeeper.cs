@@ -157,8 +157,8 @@ internal sealed class ShardKeeper(
     }
 
     private bool IsForeign(PartitionId partition, PlacementMap remembered) =>
-        // The order matters: an import may end because this node has become the owner, so the
-        // ownership must be checked after the import.
+        // Check for a pending import before checking ownership. An import can end between the two checks
+        // because this node has become the owner.
         Shards.CanMove(partition)
         && !isExpected(partition)
         && !parts.Homes.IsLocal(partition)

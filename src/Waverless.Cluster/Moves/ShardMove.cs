@@ -91,7 +91,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // Also required if the shards were not closed yet, because events may be on hold.
+        // Close the shards even if the move had not closed them yet, because their events may already be
+        // paused.
         Close();
     }
 
@@ -266,8 +267,8 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read before the map. If the target has begun to leave, no earlier attempt can succeed any
-        // more, so the map then shows the final outcome.
+        // Read the target's record before the map. If the target has begun to leave, no earlier attempt can
+        // still succeed, so the map that is read afterwards shows the final outcome.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -301,8 +302,8 @@ internal sealed class ShardMove(
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The revision of a registration never repeats, so no earlier attempt can succeed
-                // any more.
+                // The node has registered again. Earlier attempts required its previous registration, so
+                // none of them can still succeed.
                 throw new MoveFailedException(
                     $"node {greeting.Node} has registered again during the move"
                 );

@@ -65,7 +65,7 @@ internal sealed class PartitionRequests(
         }
         catch (InvalidProtocolBufferException)
         {
-            // The idle timeout closes the snapshot.
+            // Ignore the invalid message. The snapshot is closed when its idle timeout expires.
         }
 
         return default;

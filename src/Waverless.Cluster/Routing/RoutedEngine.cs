@@ -237,7 +237,8 @@ internal sealed class RoutedEngine(
             return await GetElsewhereAsync(p, key, how, into, ct);
         }
 
-        // The buffer already contains the value, so a second one cannot be added.
+        // The caller's buffer already contains the local value, so read into a separate buffer and compare
+        // revisions.
         var again = await GetElsewhereAsync(p, key, how, new ArrayBufferWriter<byte>(), ct);
         return again.Number == read.Number
             ? read
@@ -359,8 +360,8 @@ internal sealed class RoutedEngine(
                     ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.WhyClosed(p));
             }
 
-            // The events that this commit completes run again, on the new owner or on this node. The
-            // new owner would accept both commits, so this one must not be sent there.
+            // After a change of ownership, the events that this commit completes run again. The new owner
+            // would accept the commits of both runs, so this commit must not be forwarded.
             if (commit.Ownership is { } ownership && (ownership.IsOver || !homes.IsLocal(p)))
             {
                 return doubt

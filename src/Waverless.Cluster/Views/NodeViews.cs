@@ -203,7 +203,7 @@ internal sealed class NodeViews
             answers.Add(await answer);
         }
 
-        // An error in the query is the same on all nodes, so one is enough.
+        // All nodes reject an invalid query with the same error, so only the first error is returned.
         var refused = answers.FirstOrDefault(answer =>
             answer.Code is not null and not ViewAnswer.NodeSilent and not ViewAnswer.NotFound
         );

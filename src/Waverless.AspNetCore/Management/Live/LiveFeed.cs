@@ -105,7 +105,8 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
 
         events.AddRange(changes.Deployments(node.Catalog));
 
-        // Without a start time, a history without failures would be read to its beginning.
+        // The query needs a start time. Otherwise, it would scan the whole history if there are no
+        // failures.
         var failed = new ViewQuery([
             new("outcome", "failed"),
             new("limit", $"{FailuresMax}"),

@@ -33,7 +33,7 @@ internal sealed class UsageMeter(IUsageSource source, TimeProvider time)
             (last, seen) = (now, at);
         }
 
-        // A node that is too busy to answer does not report its usage.
+        // There may be no second sample, because an overloaded node does not report its usage.
         return seen > 0 ? new UsageSum(last.CpuSeconds - first.CpuSeconds, gigabyteSeconds) : null;
     }
 }

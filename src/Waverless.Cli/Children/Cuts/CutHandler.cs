@@ -17,7 +17,7 @@ internal sealed class CutHandler(ITransportHandler inner, CutNetwork network) : 
             return await inner.OnRequestAsync(from, message, ct);
         }
 
-        // The sender times out, and the response is discarded.
+        // Simulates a lost request by waiting until the sender times out.
         await Task.Delay(Timeout.Infinite, ct)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return default;

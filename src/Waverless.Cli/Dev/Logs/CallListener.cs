@@ -25,7 +25,8 @@ internal sealed class CallListener : IDisposable
         var host = services.GetRequiredService<IMeterFactory>();
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            // Meters of other hosts in this process have the same names.
+            // Listen only to this host's meter. Other hosts in this process have meters with the same
+            // names.
             if (
                 instrument.Name == WaverlessTelemetry.InvocationDuration
                 && instrument.Meter.Scope == host

@@ -15,7 +15,7 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     private static readonly TimeSpan ShowEvery = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Maximum time for which lines wait for a failure message that may contain them.
+    /// Maximum time for which log lines are held back, because a later failure message may repeat them.
     /// </summary>
     private static readonly TimeSpan HoldMax = TimeSpan.FromSeconds(1);
 

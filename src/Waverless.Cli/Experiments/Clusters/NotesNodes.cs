@@ -97,7 +97,8 @@ internal sealed class NotesNodes : IAsyncDisposable
         var file = Path.Combine(_data.Path, "cluster.yaml");
         await File.WriteAllTextAsync(file, ClusterPlan.Write(network.Addresses), ct);
 
-        // Nodes create an authority themselves only if their addresses are loopback addresses.
+        // Create the certificate authority here. Nodes create one themselves only if they use loopback
+        // addresses.
         var defaults = new Hosting.WaverlessOptions();
         using var authority = await DevelopmentCluster.OpenAsync(
             Path.Combine(_data.Path, defaults.CertificateFolder),

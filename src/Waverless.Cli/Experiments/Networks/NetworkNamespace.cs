@@ -23,12 +23,14 @@ internal sealed class NetworkNamespace : IAsyncDisposable
     /// <exception cref="IOException">The namespace could not be created.</exception>
     public static async Task<NetworkNamespace> CreateAsync(CancellationToken ct)
     {
-        // The owner ignores Ctrl+C, because the nodes need their network until they have stopped.
+        // The process that owns the namespace ignores Ctrl+C, because the nodes need their network until
+        // they have stopped.
         var owner = Start("unshare", "--net", "sh", "-c", "trap '' INT; echo ready; exec cat");
         var created = new NetworkNamespace(owner);
         try
         {
-            // Until the owner prints its line, it may still be in the namespace of the machine.
+            // Wait for the first line of output. Until then, the process may not have entered the new
+            // namespace.
             return await owner.StandardOutput.ReadLineAsync(ct) is not null
                 ? created
                 : throw new IOException((await owner.StandardError.ReadToEndAsync(ct)).Trim());

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Waverless.Cli.Experiments.Networks;
 
-/// <summary>Forwards the TCP connections from one node to another through their links.</summary>
+/// <summary>Forwards TCP connections from one node to another, with limited bandwidth and a delay.</summary>
 internal sealed class Relay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

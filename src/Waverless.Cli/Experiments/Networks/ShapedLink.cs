@@ -19,8 +19,8 @@ internal sealed class ShapedLink(NetworkLimits limits, TimeProvider time)
     private const int MaxChunkBytes = 16 << 10;
 
     /// <summary>
-    /// A connection may queue the data for this much time, so that a late timer does not leave the
-    /// link idle.
+    /// A connection may queue as much data as the link sends in this time, so that a late timer does not
+    /// leave the link idle.
     /// </summary>
     private static readonly TimeSpan QueueTime = TimeSpan.FromMilliseconds(10);
 

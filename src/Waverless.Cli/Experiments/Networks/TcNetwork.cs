@@ -108,7 +108,7 @@ internal sealed class TcNetwork : ILimitedNetwork
         await node.RunAsync($"ip link set dev {Card} up", ct);
         await node.RunAsync("ip link set dev lo up", ct);
 
-        // A packet passes the card of its sender, and then the bridge's port of its receiver.
+        // The sender's network interface limits the bandwidth. The receiver's bridge port adds the delay.
         var burst = Math.Max(MinBurstBytes, Limits.BytesPerSecond / 1_000);
         await node.RunAsync(
             $"tc qdisc add dev {Card} root tbf rate {Limits.BandwidthText} burst {burst} latency 70ms",

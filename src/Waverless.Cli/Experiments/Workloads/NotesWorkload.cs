@@ -86,7 +86,7 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
     /// <summary>Creates an account, and returns the cookie of its session.</summary>
     private static async Task<string> RegisterAsync(HttpMessageInvoker node, CancellationToken ct)
     {
-        // Each attempt has a new name, because a failed one may have created the account.
+        // Each attempt uses a new user name, because a failed attempt may have created the account.
         var name = $"user-{Guid.NewGuid():N}"[..16];
         var body = JsonSerializer.SerializeToUtf8Bytes(
             new Credentials(name, Guid.NewGuid().ToString()),

@@ -190,8 +190,8 @@ internal sealed class MemberClaims(
         );
         entry.Suspicion.Share(claim.By);
 
-        // Only some nodes probe the suspected node next. They are enough to confirm or refute the
-        // suspicion quickly.
+        // Only a random subset of the nodes probes the suspected node early. That is enough to confirm or
+        // refute the suspicion quickly.
         if (claim.By != self.Id && random.Next(table.Count) < 2 * options.SuspicionSharers)
         {
             order.Hurry(entry.Id);

@@ -37,8 +37,8 @@ internal sealed record MemberRecord(
     public bool IsPresent => Health is MemberHealth.Alive or MemberHealth.Suspect;
 
     /// <summary>
-    /// This claim if it says that the node is not alive. The claim is then also sent to that node,
-    /// which can refute it. Otherwise null.
+    /// This claim, or null if it states that the node is alive. Used to send the claim to the affected
+    /// node, which can then refute it.
     /// </summary>
     public MemberRecord? IfAccused => Health == MemberHealth.Alive ? null : this;
 
@@ -50,7 +50,7 @@ internal sealed record MemberRecord(
     public bool Overrides(MemberRecord other) =>
         (Boot, Incarnation, Health).CompareTo((other.Boot, other.Incarnation, other.Health)) > 0;
 
-    /// <summary>Returns the valid one of two claims about the same node.</summary>
+    /// <summary>Returns whichever of two claims about the same node takes precedence.</summary>
     public static MemberRecord Merge(MemberRecord one, MemberRecord other) =>
         other.Overrides(one) ? other : one;
 }

@@ -120,7 +120,7 @@ internal sealed class ClusterDeparture(
     private Task<bool> TryChangeAsync(NodeId node, State from, State to, CancellationToken ct) =>
         AskAsync(async () =>
         {
-            // The commit requires an unchanged record of another worker, so that the last two
+            // The commit also checks that another worker's record is unchanged, so that the last two
             // workers cannot leave at the same time.
             (NodeId, ulong)? other = to == State.Leaving ? await FindOtherAsync(node, ct) : null;
             var (entry, number) = await FindAsync(node, ct);

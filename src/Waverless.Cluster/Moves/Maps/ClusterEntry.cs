@@ -144,8 +144,8 @@ internal sealed class ClusterEntry(
 
         foreach (var entry in entries)
         {
-            // The coordinator writes records for the nodes of its cluster file without their store
-            // ids.
+            // An existing record may lack the store id, because the coordinator creates records from the
+            // cluster file.
             var isThere = stores.TryGetValue(entry.Node, out var known);
             if (!isThere || (known == 0 && entry.Store != 0))
             {

@@ -120,8 +120,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Returns whether the metadata is older than the state that this node has read, or whether
-    /// this node has missed a map that existed at the last check.
+    /// Returns whether the metadata was rolled back to an older state, or whether this node still has not
+    /// received the map that the previous check found in the metadata.
     /// </summary>
     private async Task<bool> HasLostChangesAsync(CancellationToken ct)
     {
@@ -161,8 +161,8 @@ internal sealed class MapFollower(
             entry.Mark();
             if (homes.Self == homes.Coordinator)
             {
-                // Must run before the map is created, because the nodes count as ready once they
-                // have the map.
+                // Restore the node records before the map is created, because nodes count as ready once
+                // they have the map.
                 await entry.RestoreAsync(Members, isCoordinator: true, ct);
                 map = await recovery.CreateAsync(ct);
             }
@@ -214,8 +214,8 @@ internal sealed class MapFollower(
             return;
         }
 
-        // A map that appears later is either the first one of a new cluster, or was lost and
-        // restored.
+        // If the metadata had no map at startup, this map is either the first map of a new cluster or a
+        // restored one. A restored map means that the node was in service before.
         var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -256,8 +256,8 @@ internal sealed class MapFollower(
     {
         if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
         {
-            // The map belongs to another history. The node can use it, because its data of the
-            // previous history is not served, or the host has accepted the loss of that data.
+            // The map has a different history id. Adopting the map is safe, because the node either does
+            // not serve its old data, or the host has accepted the loss of that data.
             homes.Adopt(map);
         }
 

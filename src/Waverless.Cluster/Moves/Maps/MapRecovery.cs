@@ -68,7 +68,7 @@ internal sealed class MapRecovery(
             var joined = own.IsStored ? PlacementMap.Join(map, own) : map;
             if (found.Map.History == 0 && homes.Self == homes.Coordinator)
             {
-                // The map was written by a version of the node that did not support histories.
+                // The map was written by an older version of Waverless, which did not store a history id.
                 var history = joined.History == 0 ? newId() : joined.History;
                 joined = joined.At(joined.Epoch + 1, history);
             }

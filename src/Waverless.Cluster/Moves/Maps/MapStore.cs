@@ -143,8 +143,9 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the record of a node. Returns false if this record or the other one was changed in
-    /// the meantime, or if the outcome is unknown. The caller must then read the record again.
+    /// Replaces the record of a node. Returns false if this record or the record of the node in
+    /// <c>other</c> was changed in the meantime, or if the outcome is unknown. The caller must then read
+    /// the record again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> PutMemberAsync(

@@ -177,8 +177,8 @@ internal sealed class CapabilitySet
     }
 
     /// <summary>
-    /// Explains the placeholder if the key begins like a declared pattern, because <c>{}</c> does
-    /// not match all characters.
+    /// Returns a hint about which characters <c>{}</c> matches, if the key starts with the literal prefix
+    /// of a declared pattern.
     /// </summary>
     private string Hint(ReadOnlySpan<byte> app, ReadOnlySpan<byte> key)
     {
