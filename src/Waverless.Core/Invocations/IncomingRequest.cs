@@ -58,7 +58,10 @@ internal sealed record IncomingRequest(
             ? Write(new(method, request.HttpPath ?? "", head.Query, head.Headers))
             : [];
 
-    /// <summary>Returns the query string of a replayed request, which the payload contains.</summary>
+    /// <summary>
+    /// Returns the query string of a replayed HTTP request. For methods without a body, the query string is
+    /// stored as the payload.
+    /// </summary>
     private static string QueryOf(InvocationRequest request) =>
         WebPayload.HasNoBody(request) ? Encoding.UTF8.GetString(request.Payload.Bytes) : "";
 

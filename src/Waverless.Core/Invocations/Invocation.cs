@@ -119,7 +119,7 @@ public sealed class Invocation
         SharesPlace ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;
 
     /// <summary>
-    /// Last wait of the invocation or of a function that it calls. Null if there was none.
+    /// Reason why the invocation, or a function that it called, last waited. Null if neither has waited.
     /// </summary>
     internal IWaitReason? Blocked { get; set; }
 

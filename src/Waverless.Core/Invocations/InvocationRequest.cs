@@ -116,8 +116,8 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// Caller whose cancellation is observed only if the call takes longer than usual. Null if the
-    /// cancellation is observed from the start.
+    /// Caller whose cancellation token is only observed once the call takes longer than usual. Null if the
+    /// token is observed from the start of the call.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }
 

@@ -20,8 +20,8 @@ public readonly record struct InvocationResult(
     CascadeReport? Cascade = null
 )
 {
-    // The head, the invalid fields or the mark of a moved partition. A result has at most one of them,
-    // and each call copies the result several times. Null does not replace another one.
+    // Holds either Head or Invalid. A result never has both, and sharing one field keeps this frequently
+    // copied struct small. Setting either property to null leaves the field unchanged.
     private readonly object? _details = null;
 
     /// <summary>Whether the function succeeded and its writes are committed.</summary>
@@ -54,8 +54,8 @@ public readonly record struct InvocationResult(
     }
 
     /// <summary>
-    /// Whether the invocation has had no effects, because its partition has moved to another node. The
-    /// call can run there.
+    /// Whether the invocation ended without effects because its partition moved to another node. The call
+    /// can be retried on that node.
     /// </summary>
     internal bool HasMoved { get; init; }
 

@@ -1,6 +1,6 @@
 namespace Waverless.Invocations;
 
-/// <summary>Status of an invocation. Each value names the cause of the failure.</summary>
+/// <summary>Status of an invocation: either success or the cause of the failure.</summary>
 public enum InvocationStatus
 {
     /// <summary>The function succeeded, and its writes are committed.</summary>

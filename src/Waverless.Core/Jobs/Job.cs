@@ -39,8 +39,8 @@ public sealed record Job
     public string? Error { get; init; }
 
     /// <summary>
-    /// Response of the function. Null unless the job has succeeded, and if the response has more than
-    /// 64 KiB.
+    /// Response of the function. Null if the job has not succeeded, or if the response is larger than 64
+    /// KiB.
     /// </summary>
     public InvocationResult? Result { get; init; }
 
@@ -54,8 +54,8 @@ public sealed record Job
     public DateTimeOffset CreatedAt { get; init; }
 
     /// <summary>
-    /// Time before which the job does not run: the end of its delay, or the next attempt. Null if the
-    /// job runs as soon as possible, or if it does not wait.
+    /// Earliest time at which the job runs: the end of its delay, or the time of its next attempt. Null if
+    /// the job runs as soon as possible or is no longer waiting.
     /// </summary>
     public DateTimeOffset? DueAt { get; init; }
 

@@ -20,8 +20,8 @@ internal static class JobLimits
     public static readonly TimeSpan RetentionDefault = TimeSpan.FromDays(7);
 
     /// <summary>
-    /// Time for which the status of a job is kept after its last change if the job has not ended. The
-    /// status is kept for the delay in addition.
+    /// Time for which the status of an unfinished job is kept after its last change. The job's remaining
+    /// delay is added to this time.
     /// </summary>
     public static readonly TimeSpan ActiveRetention = TimeSpan.FromDays(30);
 

@@ -14,8 +14,8 @@ public sealed record JobOptions
     public MessagePriority Priority { get; init; } = MessagePriority.Normal;
 
     /// <summary>
-    /// Function that runs after the job has succeeded. Its payload is the response of the job. It is
-    /// a job of its own.
+    /// Function that runs as a separate job after this job has succeeded. The function receives this job's
+    /// response as its payload.
     /// </summary>
     /// <value>
     /// Address in the form <c>app/function</c>, or the name of a function in the same app as the job.
@@ -24,8 +24,8 @@ public sealed record JobOptions
     public string? Then { get; init; }
 
     /// <summary>
-    /// Function that runs after the last attempt of the job has failed. Its payload describes the
-    /// failure as JSON (see docs/failures.md). It is a job of its own.
+    /// Function that runs as a separate job after the last attempt of this job has failed. The function's
+    /// payload describes the failure as JSON (see docs/failures.md).
     /// </summary>
     /// <value>
     /// Address in the form <c>app/function</c>, or the name of a function in the same app as the job.

@@ -91,7 +91,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             BinaryPrimitives.ReadInt32LittleEndian(identity[sizeof(ulong)..])
         );
 
-        // Null if the key belongs to a message that is not a job.
+        // The record does not exist if the idempotency key was used for a message that is not a job.
         var name = await ReadAsync(home, NameKeyOf(once), ct);
         return new QueuedJob(
             first,
@@ -100,9 +100,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         );
     }
 
-    /// <summary>
-    /// Returns the key of the record that contains the key of the job for an idempotency key.
-    /// </summary>
+    /// <summary>Returns the key of the system record that maps an idempotency key to its job.</summary>
     private static byte[] NameKeyOf(byte[] once) => [.. "job-of/"u8, .. once];
 
     private async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(

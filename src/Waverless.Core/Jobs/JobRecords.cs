@@ -8,9 +8,9 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Adds the status of jobs to the commits that change it. The status is therefore always that of the
-/// job's event, also after a crash. It is a record of the system area with an expiry time, in the
-/// partition of the job.
+/// Writes the status of a job in the same commit that changes the job's event, so that both stay
+/// consistent, even after a crash. The status is an expiring record in the system area of the job's
+/// partition.
 /// </summary>
 /// <param name="random">Source of the secret from which the ids of jobs are derived.</param>
 /// <param name="time">Clock of the node.</param>
@@ -33,8 +33,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     /// <summary>
-    /// Returns a new key that cannot be guessed from others, because the id of a job allows to read
-    /// its status over HTTP.
+    /// Returns the key for a new job id. The key is unpredictable, because the id is sufficient to read the
+    /// job's status over HTTP.
     /// </summary>
     public string NewKey()
     {
@@ -60,7 +60,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             tag,
             Describe(home, function, record, tag) with
             {
-                // A message that ends a too long chain becomes a dead letter at once.
+                // A message that exceeds the maximum cascade depth becomes a dead letter immediately.
                 State = record.LastError is null ? JobState.Waiting : JobState.Failed,
                 DueAt = dueMs == 0 ? null : Time(dueMs),
             }
@@ -80,7 +80,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
 
     /// <summary>
-    /// Adds the next attempt of a job whose last attempt failed. A parked job has none.
+    /// Adds the status of a job that is retried after a failed attempt. If the job's event is parked, the
+    /// job is marked as failed instead.
     /// </summary>
     public void Retrying(
         Commit commit,
@@ -229,7 +230,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     /// <inheritdoc cref="Put(Commit, JobTag, Job)"/>
     public void Put(Commit commit, string key, Job job)
     {
-        // A job that was cancelled before its start must be remembered until its message is due.
+        // If a job was cancelled before it started, its status must be kept until its message is due.
         var isOver = job.HasEnded && job.StartedAt is not null;
         var kept = isOver || job.State == JobState.Failed ? retention : JobLimits.ActiveRetention;
         var wait = (job.DueAt ?? default).ToUnixTimeMilliseconds() - NowMs;

@@ -1,7 +1,7 @@
 namespace Waverless.Jobs;
 
-/// <summary>An attempt of a job that runs for an event of this node.</summary>
-/// <param name="startedAt">Start of the attempt. Null if the job was cancelled before.</param>
+/// <summary>One attempt of a job whose event belongs to this node.</summary>
+/// <param name="startedAt">Start time of the attempt. Null if the job was already cancelled.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
 internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) : IDisposable
 {
@@ -11,7 +11,9 @@ internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) 
 
     public DateTimeOffset? StartedAt => startedAt;
 
-    /// <summary>Cancelled when a user cancels the job, or when the event must stop.</summary>
+    /// <summary>
+    /// Cancelled when a user cancels the job, or when this node stops or loses the job's partition.
+    /// </summary>
     public CancellationToken Token => _source.Token;
 
     /// <summary>Whether a user has cancelled the job.</summary>

@@ -29,7 +29,7 @@ internal sealed class JobRuns(
     public BackgroundTasks Tasks => tasks;
 
     /// <summary>
-    /// Records the start of an attempt. The result is cancelled if the job was cancelled before.
+    /// Records the start of an attempt. If the job was already cancelled, returns a cancelled attempt.
     /// </summary>
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
@@ -92,8 +92,8 @@ internal sealed class JobRuns(
     }
 
     /// <summary>
-    /// Keeps the progress of a job for the commit that ends it. Has no effect if another node owns the
-    /// event of the job.
+    /// Saves the latest progress of a job in memory, so that the job's final commit can include it. Has no
+    /// effect if another node owns the job's event.
     /// </summary>
     public void Report(JobId id, (double Value, string? Text) progress)
     {
@@ -124,8 +124,8 @@ internal sealed class JobRuns(
     }
 
     /// <summary>
-    /// Changes the status of a job if it has not changed since it was read. Returns whether it has
-    /// not.
+    /// Writes the status of a job. The commit's condition fails if the stored status has changed since it
+    /// was read.
     /// </summary>
     public async ValueTask<CommitResult> ChangeAsync(
         JobId id,

@@ -12,8 +12,8 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Highest key at which the scan of a partition has ended early. Jobs with lower keys belong to a
-    // later page, because that partition can have newer ones.
+    // Highest key at which the scan of a partition stopped before its end. Jobs with lower keys are left
+    // for a later page, because that partition may still contain newer jobs.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)
@@ -32,7 +32,8 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
                 }
                 catch (StorageException silent) when (silent.Error == StorageError.Unavailable)
                 {
-                    // The page has the jobs of the other partitions.
+                    // Skip the unavailable partition. The page still lists the jobs of the other
+                    // partitions.
                 }
             }
         }

@@ -8,7 +8,7 @@ namespace Waverless.Jobs;
 /// <summary>The jobs of the node's cluster.</summary>
 internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready) : IJobs
 {
-    /// <summary>Age up to which a job may still be on its way from another partition.</summary>
+    /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>
     private static readonly TimeSpan ArrivingMax = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
@@ -152,8 +152,8 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     }
 
     /// <summary>
-    /// Reads the status of a job. If the job is new and unknown, the method waits a moment for it,
-    /// because another partition may have sent it.
+    /// Reads the status of a job. If a recently created job is not found, waits briefly, because the job
+    /// may still be in transit from another partition.
     /// </summary>
     private async ValueTask<(Job? Job, ulong Number)> ReadAsync(JobId id, CancellationToken ct)
     {

@@ -121,8 +121,8 @@ internal sealed class AppKvStore(
     }
 
     /// <summary>
-    /// Commits changes of partition 0 that start no functions, because they do not change what the
-    /// values mean.
+    /// Commits a batch to partition 0 without triggering functions. Intended for changes that keep the
+    /// meaning of the values.
     /// </summary>
     public async ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct)
     {

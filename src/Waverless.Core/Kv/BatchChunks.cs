@@ -1,8 +1,8 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Divides many changes into batches that are far below the limits of a commit, so that a single
-/// change can still contain several operations.
+/// Splits many changes into several commits. Each commit stays far below the size limits, which leaves room
+/// for changes that consist of several operations.
 /// </summary>
 /// <param name="commit">Commits a batch, or throws.</param>
 internal sealed class BatchChunks(Func<KvBatch, ValueTask> commit)

@@ -3,7 +3,7 @@ namespace Waverless.Kv;
 /// <summary>Removes the earlier values of deleted keys from the change log.</summary>
 internal static class KeyEraser
 {
-    /// <summary>Number of commits whose records are changed at once.</summary>
+    /// <summary>Number of change log entries that are rewritten in one step.</summary>
     private const int CommitsPerStep = 512;
 
     /// <summary>

@@ -46,9 +46,9 @@ public static class KvStoreBulkExtensions
     ) => store.GetManyJsonAsync(keys, WebJson.TypeOf<T>(), ct);
 
     /// <summary>
-    /// Deletes all keys of a range, in several commits. Each deletion starts the same functions as
-    /// any other. While the app has too many waiting events, the method waits. If it is
-    /// interrupted, call it again to delete the remaining keys.
+    /// Deletes all keys of a range, in several commits. Each deleted key triggers functions as usual. The
+    /// method waits while the app has too many waiting events. If the method is interrupted, call it again
+    /// to delete the remaining keys.
     /// </summary>
     /// <param name="store">Store of the app.</param>
     /// <param name="range">
@@ -132,8 +132,8 @@ public static class KvStoreBulkExtensions
                 throw new KvWriteException(result);
             }
 
-            // The functions that earlier changes have started need real time, even if the host's
-            // clock stands still in a test.
+            // Use the system clock, because a test's clock may stand still while the triggered functions
+            // work off the backlog.
             await Task.Delay(delay, TimeProvider.System, ct);
         }
     }

@@ -6,12 +6,12 @@ namespace Waverless.Kv;
 internal static class SnapshotReads
 {
     /// <summary>
-    /// Reads all keys of a partition from the same snapshot. Returns the entries in the order of the
-    /// places. Null for absent keys.
+    /// Reads several keys, using one snapshot per partition. Returns the entries in the order of
+    /// <paramref name="places"/>, with null for absent keys.
     /// </summary>
     /// <param name="engine">The store.</param>
     /// <param name="places">
-    /// The keys as the caller names them, with their partitions and their keys there.
+    /// For each key: the name that the caller uses, the partition, and the name within that partition.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     public static async ValueTask<KvEntry?[]> ReadAsync(

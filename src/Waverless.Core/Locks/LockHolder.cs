@@ -46,7 +46,7 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public TimeSpan? Lease => lease;
 
     /// <summary>
-    /// Number that identifies the request on its node. 0 if the request was not sent to another
+    /// Number that identifies the request on the requesting node. 0 if the request was not sent to another
     /// node.
     /// </summary>
     public ulong Hold { get; set; }

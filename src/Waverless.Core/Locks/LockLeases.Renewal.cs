@@ -92,7 +92,8 @@ internal sealed partial class LockLeases
         var left = lease;
         while (left > TimeSpan.Zero && IsHeld(holder))
         {
-            // Waits in short steps, so that no long wait remains after a lock was released early.
+            // Wait in short steps, so that this task ends soon if the lock is released before its lease
+            // expires.
             await Task.Delay(left < RenewEvery ? left : RenewEvery, _time, _stopping);
             left = TimeSpan.FromMilliseconds(holder.DeadlineMs - NowMs);
         }

@@ -9,7 +9,8 @@ namespace Waverless.Locks;
 internal sealed class ReleasedRecords
 {
     /// <summary>
-    /// Maximum number of records that wait for a commit. Older ones stay until their leases expire.
+    /// Maximum number of lock records that are queued for deletion. Older records are deleted only when
+    /// their leases expire.
     /// </summary>
     public const int WaitingMax = 512;
 

@@ -25,7 +25,9 @@ internal interface IClusterConnection : IDisposable
     /// <summary>Acquires locks on keys that other nodes own.</summary>
     IRemoteLocks Locks { get; }
 
-    /// <summary>Reports to other nodes about the cascades that their callers wait for.</summary>
+    /// <summary>
+    /// Reports the progress of cascades to other nodes on which callers wait for these cascades.
+    /// </summary>
     ICascadeReporter Cascades { get; }
 
     /// <summary>Returns whether this node owns a partition.</summary>

@@ -283,7 +283,7 @@ internal sealed partial class Node : IAsyncDisposable
     public ulong BootId { get; }
 
     /// <summary>
-    /// Signals that the node serves calls. Can also open the node at its first use.
+    /// Tracks whether the node serves calls, and opens the node if it is used before the host starts it.
     /// </summary>
     public NodeReadiness Readiness { get; } = new();
 

@@ -38,10 +38,10 @@ internal sealed record NodeParts
     /// </summary>
     public TimeProvider? Pauses { get; init; }
 
-    /// <summary>Counts the work of the node for tests. Null if it is not counted.</summary>
+    /// <summary>Tracks the node's work in progress. Used by tests. Null if the work is not tracked.</summary>
     public NodeActivity? Activity { get; init; }
 
-    /// <summary>Receives what happens on the node for tests. Null if there is none.</summary>
+    /// <summary>Observes the node's invocations. Used by tests. Null if there is no observer.</summary>
     public IInvocationObserver? Observer { get; init; }
 
     public required TaskScheduler Scheduler { get; init; }

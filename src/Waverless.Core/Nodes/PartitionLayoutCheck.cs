@@ -18,7 +18,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     /// <summary>Maximum number of keys that are read at once.</summary>
     private const int PageKeysMax = 1_000;
 
-    // Changed apps of a starting cluster node, whose data on other nodes is not checked yet.
+    // Apps whose partition settings changed at the start of this node, and whose data on other nodes has
+    // not been checked yet.
     private readonly Dictionary<string, (AppManifest Next, PartitionLayout Before)> _unchecked =
         new(StringComparer.Ordinal);
     private volatile bool _isStarting = true;
@@ -85,7 +86,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
             var current = catalog.Current.Apps.GetValueOrDefault(app)?.Manifest;
             if (!ReferenceEquals(current, next))
             {
-                // The cluster has another version of the app.
+                // Skip the check, because the cluster has replaced this version of the app in the meantime.
                 continue;
             }
 
@@ -121,8 +122,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the layout of the data of an app that is not deployed. Null if it is unknown,
-    /// because the data is older than the record of layouts.
+    /// Returns the partition layout of the stored data of an app that is not deployed yet. Null if the
+    /// layout is unknown, because the data was written before layouts were recorded.
     /// </summary>
     private PartitionLayout? BeforeStart(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)
@@ -159,7 +160,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         }
         catch (StorageException) when (isNew)
         {
-            // An app that was never deployed usually has no data.
+            // Ignore the failed check, because an app that was never deployed usually has no data.
         }
         catch (StorageException failure)
         {

@@ -51,7 +51,7 @@ internal sealed class TriggerSwitch(
         events.Resume();
         if (ready.IsReady)
         {
-            // While the node starts, the deadlines are started later by Node.BeginEvents.
+            // If the node is not ready yet, Node.BeginEvents starts the deadline driver later.
             deadlines.Start();
         }
     }

@@ -37,7 +37,7 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     internal bool AnswersHttp { get; init; }
 
     /// <summary>
-    /// Whether functions have no effects except those that their host executes. An event can then
+    /// Whether all side effects of the app's functions go through the invocation host. If so, an event can
     /// start a function before the commit that contains the event is durable.
     /// </summary>
     internal bool IsContained { get; init; }
@@ -54,8 +54,8 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     internal ImmutableArray<string> QueryReaders { get; init; } = [];
 
     /// <summary>
-    /// Headers and users that functions read, by the name of the function. Functions that read
-    /// neither are omitted.
+    /// For each function name, the request headers that the function reads and whether it reads the user.
+    /// Functions that read neither are omitted.
     /// </summary>
     internal ImmutableDictionary<string, RequestNeeds> RequestReaders { get; init; } =
         ImmutableDictionary<string, RequestNeeds>.Empty;

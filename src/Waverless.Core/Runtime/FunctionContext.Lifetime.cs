@@ -28,8 +28,8 @@ public sealed partial class FunctionContext
     /// </summary>
     internal string? Query => RequestInput.QueryOf(_call);
 
-    // The host limits the time of store calls itself, so no deadline token is created for them. A
-    // function that was cancelled can still read and write, for example to undo what it has done.
+    // Token for store calls. No deadline token is created for these calls, because the host enforces their
+    // time limit. A cancelled function can still read and write, for example to undo its changes.
     private CancellationToken Waiting
     {
         get
@@ -110,7 +110,7 @@ public sealed partial class FunctionContext
     internal CancellationToken InterruptToken => Deadline.Token;
 
     /// <summary>
-    /// Whether the function has its cancellation token, so that it can react to its deadline.
+    /// Whether the function has requested its cancellation token and can therefore react to its deadline.
     /// </summary>
     internal bool ObservesCancellation { get; private set; }
 

@@ -30,7 +30,7 @@ public sealed partial class FunctionContext
     /// <summary>Whether a part of the input is not valid.</summary>
     internal bool IsInvalid => _invalid is { Count: > 0 };
 
-    /// <summary>Runs results of the host's web framework.</summary>
+    /// <summary>Executes ASP.NET Core <c>IResult</c> values that the function returns.</summary>
     internal HostResults HostResults => _environment.Results;
 
     /// <summary>Route values, headers and user of the HTTP request. Null if there are none.</summary>

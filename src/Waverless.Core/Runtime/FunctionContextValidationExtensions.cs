@@ -8,8 +8,8 @@ namespace Waverless.Runtime;
 public static class FunctionContextValidationExtensions
 {
     /// <summary>
-    /// Checks a value. Errors are collected until <see cref="ThrowIfInvalid"/> is called, or until a
-    /// JSON payload is read that is not valid either.
+    /// Validates a value. Errors are collected and reported together, either by
+    /// <see cref="ThrowIfInvalid"/> or when an invalid JSON payload is read.
     /// </summary>
     /// <typeparam name="T">Type of the value.</typeparam>
     /// <param name="context">Context of the invocation.</param>

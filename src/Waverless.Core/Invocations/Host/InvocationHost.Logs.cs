@@ -22,8 +22,8 @@ internal sealed partial class InvocationHost
         var logger = runner.LoggerOf(Function.Address);
         var text = message.Length <= LogMessageCharsMax ? message : message[..LogMessageCharsMax];
 
-        // A function can log from several threads. An existing object serves as the lock, because a
-        // new one for each invocation would cost more than a log line.
+        // A function can log from several threads. _blobReaders is reused as the lock, because allocating a
+        // lock for each invocation would cost more than writing a log line.
         lock (_blobReaders)
         {
             Keep(level, message);
@@ -41,7 +41,8 @@ internal sealed partial class InvocationHost
             return;
         }
 
-        // The line comes from the connection thread of a process, which has no current activity.
+        // The log line arrives on the thread of a worker process's connection, where no activity is
+        // current.
         Activity.Current = _around;
         Write(logger, level, text);
         Activity.Current = null;

@@ -4,17 +4,17 @@ namespace Waverless.Invocations;
 
 internal sealed partial class InvocationHost : ITransactionHost
 {
-    // Not reset, because hosts of .NET functions are not reused.
+    // These fields need no reset, because the invocation host of a .NET function is never reused.
     private ISharedTransaction? _shared;
     private Func<ValueTask>? _release;
 
-    // The steps of a workflow have their own connections.
+    // False for workflows, because each workflow step opens its own database connection.
     public bool UsesTransaction =>
         Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
 
     /// <summary>
-    /// Whether the commit must contain the database transaction, because both depend on the
-    /// function's partition. A function that uses only the database commits there directly.
+    /// Whether the invocation depends on its partition, so that the database transaction must be part of
+    /// the partition's commit. If false, the database transaction is committed on its own.
     /// </summary>
     private bool IsBoundToPartition =>
         _transaction is not null
@@ -57,8 +57,9 @@ internal sealed partial class InvocationHost : ITransactionHost
                 return Rejected(conflict);
             }
 
-            // The holder of the exclusive turn may wait for rows that this function has locked.
-            // Therefore, roll back, wait without locks, and run again.
+            // The invocation that has exclusive access to the partition may be waiting for rows that this
+            // function has locked. To avoid a deadlock, roll back, wait without locks, and run the function
+            // again.
             mustWait = result.IsCompleted && MustWaitForTurn && runner.Turns.IsTaken(Call.Home);
             if (mustWait)
             {
@@ -117,7 +118,7 @@ internal sealed partial class InvocationHost : ITransactionHost
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // The transaction has reported the failure.
+            // Ignored, because the database transaction has already reported this failure.
         }
 
         await release();

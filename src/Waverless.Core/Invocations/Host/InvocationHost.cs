@@ -32,7 +32,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     private TraceRef _trace;
     private Activity? _activity;
 
-    // Activity for log lines: the invocation's own span, or the surrounding one if it has none.
+    // Position in the batch of the event that _ownKey belongs to.
     private Activity? _around;
 
     public FunctionRunner Runner => runner;
@@ -317,7 +317,9 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         );
     }
 
-    /// <summary>Throws if a dry run would have effects that cannot be undone.</summary>
+    /// <summary>
+    /// Throws if the invocation is a dry run. Called before an operation that cannot be undone.
+    /// </summary>
     private void DemandEffects(string what)
     {
         if (Call.Replay?.Preview is not null)

@@ -51,7 +51,7 @@ internal sealed class InvocationListeners
     /// <summary>The recorded invocations. Null if the history is disabled.</summary>
     public InvocationHistory? History { get; }
 
-    /// <summary>Returns the failure that a test has planned for an invocation.</summary>
+    /// <summary>Returns the fault that a test injects into an invocation.</summary>
     public InvocationFault FaultOf(Invocation call) =>
         _observer?.FaultOf(call) ?? InvocationFault.None;
 
@@ -84,7 +84,7 @@ internal sealed class InvocationListeners
         return isCold;
     }
 
-    /// <summary>Records that the code of a function begins after a cold start.</summary>
+    /// <summary>Records the duration of a cold start, up to the start of the function's own code.</summary>
     public void StartedCold(DeployedFunction function, long ticks) =>
         _metrics.StartedCold(function, ticks);
 

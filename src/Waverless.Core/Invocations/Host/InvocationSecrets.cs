@@ -65,7 +65,9 @@ internal sealed class InvocationSecrets
         return masked == text ? exception : new MaskedException(masked);
     }
 
-    /// <summary>The text of another exception.</summary>
+    /// <summary>
+    /// Replaces an exception in the log. Contains that exception's text without sensitive values.
+    /// </summary>
     private sealed class MaskedException(string text) : Exception(text)
     {
         public override string ToString() => Message;

@@ -32,8 +32,8 @@ internal sealed class InvocationSpans(uint node) : IDisposable
         var hasParent = call.Trace.IsPresent;
         if (Activity.Current is not null && (call.Event is not null || !hasParent))
         {
-            // The current activity belongs to the code that started the lane. It is not the
-            // parent of this run.
+            // The current activity was inherited from the code that started the function's event
+            // processing, and must not become the parent of this run.
             Activity.Current = null;
         }
 
@@ -98,9 +98,8 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     public void Dispose() => _source.Dispose();
 
     /// <summary>
-    /// Returns the parent of a run's span. If this is the current activity, it is passed as a local
-    /// parent and not as a remote one. Samplers then create no span for the run if the current
-    /// activity is not sampled.
+    /// Returns the parent context for the span of a run. If the parent is the current activity, returns its
+    /// local context, so that samplers skip the run when that activity is not sampled.
     /// </summary>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around

@@ -105,8 +105,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Returns the time steps since the given time, either of the node or of the selected functions
-    /// that have their own time series.
+    /// Returns the time series of the node's statistics since the given time. With a filter, the series
+    /// covers only the matching functions that have their own time series.
     /// </summary>
     public List<RunStep> Course(
         long start,

@@ -98,8 +98,7 @@ internal static class IdempotentBatch
     }
 
     /// <summary>
-    /// Returns the result for a record that expired between the failed commit and the read of the
-    /// record.
+    /// Returns the result of a repeated batch whose idempotency record expired before it could be read.
     /// </summary>
     private static CommitResult Vanished(string key) =>
         new(

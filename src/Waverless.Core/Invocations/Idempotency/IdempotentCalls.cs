@@ -90,7 +90,8 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
             var result = await run(call);
 
-            // A call on another node or in an earlier process may have committed first.
+            // A call with the same idempotency key may have committed first, on another node or before a
+            // restart.
             return result.Status == InvocationStatus.Conflict
                 ? await FindAsync(function, call) ?? result
                 : result;
@@ -197,15 +198,15 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
     private sealed class Running(byte[] fingerprint)
     {
-        // One source per waiting call, so that each can stop waiting. Null once the first call has
-        // ended.
+        // Each waiting call has its own completion source, so that it can stop waiting independently. Null
+        // after the running call has ended.
         private List<TaskCompletionSource<bool>>? _waiting = [];
 
         public byte[] Fingerprint => fingerprint;
 
         /// <summary>
-        /// Returns a source that completes with true when the call has ended. The waiter can
-        /// complete it earlier.
+        /// Returns a completion source that is set to true when the running call has ended. The waiting
+        /// caller can complete the source earlier to stop waiting.
         /// </summary>
         public TaskCompletionSource<bool> Wait()
         {

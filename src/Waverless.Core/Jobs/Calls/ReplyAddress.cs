@@ -7,8 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Workflow that waits for the result of a function. Marks the message that runs the function, in
-/// <see cref="EventRecord.Key"/>. The commit that ends the message sends the result to the workflow.
+/// Identifies the workflow that waits for the result of a function call. Stored in
+/// <see cref="EventRecord.Key"/> of the message that runs the function. The commit that completes this
+/// message sends the result to the workflow.
 /// </summary>
 /// <param name="Workflow">Address of the workflow's function.</param>
 /// <param name="Partition">Number of the workflow's partition.</param>
@@ -75,7 +76,7 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
             Key = new WorkflowInput(kind, Step, Type: type).Encode(),
             Payload = result,
             OrderingKey = Encoding.UTF8.GetBytes(Id),
-            // A call and its result do not make the chain longer, so that a workflow can make any
+            // A call and its reply do not increase the cascade depth, so that a workflow can make any
             // number of calls.
             Cascade = cause.Cascade with
             {

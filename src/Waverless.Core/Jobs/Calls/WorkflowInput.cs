@@ -39,8 +39,8 @@ internal enum WorkflowInputKind
     Rewind,
 
     /// <summary>
-    /// Continues a stopped workflow if its code matches the history again. The step is the number of earlier
-    /// checks.
+    /// Resumes a workflow that was stopped because its code did not match its history, if both match now.
+    /// <c>Step</c> contains the number of earlier rechecks.
     /// </summary>
     Recheck,
 }

@@ -4,9 +4,9 @@ using System.Text;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Content type and file name of a blob. They are stored beside the blob's chunks. Therefore, nodes
-/// with an older version ignore the record, and delete it together with the chunks. Format: version
-/// (1 byte), then both texts in UTF-8, separated by a line feed. An empty text means null.
+/// Content type and file name of a blob. The record is stored among the blob's chunks, so that nodes with
+/// an older version ignore it on reads and delete it with the blob. Format: version (1 byte), then both
+/// texts in UTF-8, separated by a line feed. An empty text means null.
 /// </summary>
 internal readonly record struct BlobHeaders(string? ContentType, string? FileName)
 {
@@ -19,7 +19,9 @@ internal readonly record struct BlobHeaders(string? ContentType, string? FileNam
     /// <summary>Whether both texts are missing, so that no record is needed.</summary>
     public bool IsEmpty => ContentType is null && FileName is null;
 
-    /// <summary>Returns the text. Null if it is empty.</summary>
+    /// <summary>
+    /// Validates and returns a content type or file name. Returns null if the text is empty.
+    /// </summary>
     /// <exception cref="ArgumentException">
     /// The text is too long, or contains control characters, which are invalid in HTTP headers.
     /// </exception>

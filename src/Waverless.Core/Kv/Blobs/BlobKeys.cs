@@ -33,8 +33,8 @@ internal static class BlobKeys
     }
 
     /// <summary>
-    /// Returns the key of the <see cref="BlobHeaders"/>. It has the form of the last possible chunk,
-    /// so that the record is deleted and counted like one. A blob never has so many chunks.
+    /// Returns the key of a blob's <see cref="BlobHeaders"/>. The key uses the highest chunk number, which
+    /// no blob reaches, so that the record is deleted and counted like a chunk.
     /// </summary>
     public static byte[] Headers(ReadOnlySpan<byte> id) => Chunk(id, uint.MaxValue);
 

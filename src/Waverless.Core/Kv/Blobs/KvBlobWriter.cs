@@ -204,7 +204,8 @@ public sealed class KvBlobWriter : IAsyncDisposable
         var commit = new Commit();
         if (_hasOwner)
         {
-            // If the blob was deleted in the meantime, earlier chunks are missing.
+            // Fail the commit if the blob was deleted in the meantime, because its earlier chunks are then
+            // lost.
             commit.RequirePresent(BlobKeys.Owner(_id.Span), KeyArea.System);
         }
 

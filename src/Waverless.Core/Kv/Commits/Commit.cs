@@ -77,8 +77,8 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// Ownership period in which this node has run the events that the commit completes. The commit
-    /// fails if this period has ended. Null if the commit completes no events. Not encoded.
+    /// Period of partition ownership in which this node ran the events that the commit completes. The
+    /// commit fails if this period has ended. Null if the commit completes no events. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 
@@ -89,14 +89,14 @@ public sealed partial class Commit
     internal Logs.ISharedTransaction? Transaction { get; set; }
 
     /// <summary>
-    /// Receives the result of the commit before the commit is durable. Null if the caller waits
-    /// until then. Not encoded.
+    /// Receives the result of the commit before the commit is durable. Null if the caller waits until the
+    /// commit is durable. Not encoded.
     /// </summary>
     internal EarlyResult? Early { get; set; }
 
     /// <summary>
-    /// Guest threads if the caller runs on one of them, otherwise null. A guest thread may block
-    /// while the commit is written to disk. Not encoded.
+    /// Set if the caller runs on a guest thread, which is allowed to block while the commit is written to
+    /// disk. Otherwise null. Not encoded.
     /// </summary>
     internal Waverless.Concurrency.IGuestThreads? GuestThreads { get; set; }
 

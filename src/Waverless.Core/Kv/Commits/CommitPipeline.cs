@@ -171,8 +171,8 @@ internal sealed class CommitPipeline(
         commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
         var forwarded = ForwardedBlobs.Note(partition, commit, blobs.Owners, blobs.Leases);
 
-        // A commit with a command id may be a repetition. The engine would then return the earlier
-        // result and not write the added completions.
+        // A commit with a command id may be a retry. The engine would then return the earlier result
+        // without writing the added completions.
         var finished =
             commit.ConditionCount == 0 && !commit.CommandId.IsPresent
                 ? completions.TakeInto(commit, partition)
@@ -315,8 +315,8 @@ internal sealed class CommitPipeline(
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            // An expiring key is not checked again. It was checked when it was written, and the
-            // limits may have changed since.
+            // Skip the size check when an expired key is deleted. The key was checked when it was written,
+            // and the limits may have changed since.
             var isPlatforms = operation.Area == KeyArea.System || operation.Tag == CommitTag.Expire;
             if (!operation.Tag.HasArea() || isPlatforms)
             {
@@ -328,8 +328,8 @@ internal sealed class CommitPipeline(
                 return tooLarge;
             }
 
-            // The first key of a range may belong to a different partition than the one that was
-            // read.
+            // The start key of a range does not determine the partition, because the range may have been
+            // read from another one.
             if (operation.Tag == CommitTag.RequireRangeUnchanged)
             {
                 continue;

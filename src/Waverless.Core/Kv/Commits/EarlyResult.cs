@@ -12,12 +12,13 @@ internal sealed class EarlyResult
     );
 
     /// <summary>
-    /// Completes the result, because the store has applied the commit and announced its events.
+    /// Sets the early result. Called when the store has applied the commit and announced its events.
     /// </summary>
     public void Applied(CommitResult result) => _result.TrySetResult(result);
 
     /// <summary>
-    /// Returns the result when the store has applied the commit, or when the commit has ended.
+    /// Returns the result as soon as the store has applied the commit, or at the latest when the commit is
+    /// durable or has failed.
     /// </summary>
     /// <param name="committing">The commit, which ends when it is durable or has failed.</param>
     public ValueTask<CommitResult> OrEndOf(ValueTask<CommitResult> committing)
@@ -39,7 +40,8 @@ internal sealed class EarlyResult
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // If the function already has a result, its next commit fails as well.
+            // Has no effect if the function already received an early result. In that case, the function's
+            // next commit fails.
             _result.TrySetException(failure);
         }
     }

@@ -1,13 +1,16 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// A storage engine that can announce the events of a commit before the commit is durable. A
-/// function may then run if all its effects are part of later commits to the same partition, because
-/// these fail if the earlier commit is lost. Other functions must wait.
+/// A storage engine that can announce the events of a commit before the commit is durable. A function may
+/// start early only if all its effects are later commits to the same partition, which fail if the earlier
+/// commit is lost. Other functions must wait until the commit is durable.
 /// </summary>
 internal interface IEarlyEvents
 {
-    /// <summary>Whether the engine announces events early. It must be open.</summary>
+    /// <summary>
+    /// Whether the engine announces events before their commit is durable. Valid only while the engine is
+    /// open.
+    /// </summary>
     bool AnnouncesEarly { get; }
 
     /// <summary>

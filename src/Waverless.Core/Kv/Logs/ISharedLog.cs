@@ -1,9 +1,8 @@
 namespace Waverless.Kv.Logs;
 
 /// <summary>
-/// The durable log and checkpoint of all partitions, in a database that all nodes use. A commit
-/// counts when its records are in the log. Only the owner of a partition can append to its log.
-/// Thread-safe.
+/// The durable log and checkpoint of all partitions, in a database that all nodes use. A commit is durable
+/// once its records are in the log. Only the owner of a partition can append to its log. Thread-safe.
 /// </summary>
 internal interface ISharedLog
 {
@@ -68,9 +67,7 @@ internal interface ISharedLog
 /// <summary>Receives the records of a partition that is read from the shared log.</summary>
 internal interface ILogReader
 {
-    /// <summary>
-    /// Adds a record of the checkpoint. Many records are written faster in the order of their keys.
-    /// </summary>
+    /// <summary>Adds a record of the checkpoint. Adding records in key order is faster.</summary>
     /// <param name="key">The key, without the prefix that identifies the partition in a store.</param>
     /// <param name="value">The value.</param>
     void Record(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
@@ -98,7 +95,7 @@ internal enum LogOutcome
     Unknown,
 
     /// <summary>
-    /// The entry is not stored, because the log lacks earlier entries that it had confirmed.
+    /// The entry is not stored, because the log has lost earlier entries that were already acknowledged.
     /// </summary>
     HistoryLost,
 }

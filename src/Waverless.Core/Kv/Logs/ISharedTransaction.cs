@@ -14,8 +14,8 @@ internal interface ISharedTransaction
     TransactionFailure? Failure { get; }
 
     /// <summary>
-    /// Completes when the database has answered the last statement. The connection must not be
-    /// closed before, because that could cancel a commit that waits for a standby.
+    /// Completes when the database has answered the last statement. Do not close the connection earlier,
+    /// because that could cancel a commit that waits for a standby server.
     /// </summary>
     Task Idle { get; }
 

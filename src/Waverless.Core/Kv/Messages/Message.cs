@@ -31,8 +31,8 @@ internal sealed record Message(
     public ReadOnlyMemory<byte> Request { get; init; }
 
     /// <summary>
-    /// Whether a workflow sends the message. It may call all functions that accept calls or messages, so
-    /// its manifest does not have to list them.
+    /// Whether the sender is a workflow. A workflow may call any function that accepts calls or messages,
+    /// without listing the function in its manifest.
     /// </summary>
     public bool IsOfWorkflow { get; init; }
 
@@ -80,7 +80,7 @@ internal sealed record Message(
             );
         }
 
-        // Only JSON strings need the flag. Without flags, the record of the event is shorter.
+        // Set the flag only for JSON strings, because an event record without flags is shorter.
         var isText = options.IsJson && payload.Span.StartsWith("\""u8);
         return new Message(TargetOf(function), payload, options)
         {

@@ -391,7 +391,8 @@ internal sealed class MemoryTransport(
         }
         catch (OperationCanceledException)
         {
-            // The place in the queue may still be assigned later. It is then released immediately.
+            // The cancelled wait may still be granted a slot in the queue. If so, release the slot
+            // immediately.
             _ = room.ContinueWith(
                 static (entered, state) =>
                 {

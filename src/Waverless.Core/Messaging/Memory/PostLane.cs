@@ -41,12 +41,10 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
         return waiter.Task;
     }
 
-    /// <summary>Takes a place without waiting, for a one-way message that arrives twice.</summary>
+    /// <summary>Takes a queue slot without waiting. Used for the duplicate of a one-way message.</summary>
     public void EnterAgain() => _onTheWay++;
 
-    /// <summary>
-    /// Releases a place because a one-way message was handled, lost or cancelled.
-    /// </summary>
+    /// <summary>Releases a queue slot after a one-way message was handled, lost or cancelled.</summary>
     public void Leave()
     {
         while (_waiting.TryDequeue(out var next))

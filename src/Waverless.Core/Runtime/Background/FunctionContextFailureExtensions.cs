@@ -5,7 +5,7 @@ using Waverless.Invocations;
 
 namespace Waverless.Runtime;
 
-/// <summary>Extension methods for functions that handle the failures of others.</summary>
+/// <summary>Extension methods for functions that handle the failed events of other functions.</summary>
 public static class FunctionContextFailureExtensions
 {
     /// <summary>Returns the failed event that started the function.</summary>

@@ -49,9 +49,7 @@ public static class FunctionContextBulkExtensions
         IReadOnlyCollection<KvKey> keys
     ) => context.GetManyJsonAsync(keys, WebJson.TypeOf<T>());
 
-    /// <summary>
-    /// Deletes all keys of a range. Each deletion starts the same functions as any other.
-    /// </summary>
+    /// <summary>Deletes all keys of a range. Each deleted key triggers functions as usual.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="range">
     /// The range, for example <c>KvRange.Prefix("orders/")</c>. Its keys must be declared with

@@ -10,8 +10,8 @@ public sealed partial class FunctionBuilder
     /// <see cref="FunctionContextFailureExtensions.GetFailedEvent"/> reads it.
     /// </summary>
     /// <param name="functions">
-    /// Functions whose failures start this one, as <c>app/function</c>, or names of the same app.
-    /// Without any, all functions of the app.
+    /// Functions whose failures trigger this function, as <c>app/function</c> or as the name of a function
+    /// in the same app. If empty, failures of all functions of the app trigger this function.
     /// </param>
     public FunctionBuilder OnDeadLetter(params string[] functions)
     {
@@ -26,8 +26,8 @@ public sealed partial class FunctionBuilder
     }
 
     /// <summary>
-    /// Names that the function had before. It takes over the events, timers, dead letters and jobs that
-    /// were created for these names.
+    /// Declares the former names of a renamed function. The function takes over the events, timers, dead
+    /// letters and jobs that were created under these names.
     /// </summary>
     /// <param name="names">Former names, without the app.</param>
     public FunctionBuilder FormerNames(params string[] names)

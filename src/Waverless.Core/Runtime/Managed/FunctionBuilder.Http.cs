@@ -34,10 +34,10 @@ public sealed partial class FunctionBuilder
     /// <summary>Adds a trigger for requests with an HTTP method and a route.</summary>
     /// <param name="verb">HTTP method.</param>
     /// <param name="route">
-    /// Route template of ASP.NET Core, such as <c>employees/{id:int}/claims</c>. In the app
-    /// <c>hr</c>, this is the path <c>/hr/employees/7/claims</c>. A route that begins with a slash
-    /// does not contain the name of the app. An empty route is the path <c>/hr</c>. The values of the
-    /// route's parameters are passed to the function's parameters with the same names.
+    /// ASP.NET Core route template, such as <c>employees/{id:int}/claims</c>. In the app <c>hr</c>, this
+    /// route matches <c>/hr/employees/7/claims</c>, and an empty route matches <c>/hr</c>. A route that
+    /// begins with a slash is not prefixed with the app's name. Route values are passed to the function's
+    /// parameters with the same names.
     /// </param>
     public FunctionBuilder Http(HttpVerb verb, string route)
     {
@@ -81,11 +81,11 @@ public sealed partial class FunctionBuilder
     }
 
     /// <summary>
-    /// Requires authorization for HTTP requests to the function. The host's ASP.NET Core
-    /// authorization decides. Has no effect on messages, timers and calls by other functions.
+    /// Requires authorization for HTTP requests to the function, using the host's ASP.NET Core
+    /// authorization. Has no effect on messages, timers and calls by other functions.
     /// </summary>
     /// <param name="policy">Name of the policy. Null for the host's default policy.</param>
-    /// <param name="roles">Roles of which the user needs one, separated by commas.</param>
+    /// <param name="roles">Comma-separated roles. The user must have at least one of them.</param>
     /// <param name="schemes">Authentication schemes, separated by commas.</param>
     public FunctionBuilder RequireAuthorization(
         string? policy = null,

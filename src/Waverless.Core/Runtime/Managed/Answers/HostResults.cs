@@ -2,7 +2,10 @@ using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
-/// <summary>Runs results of the host's web framework, which Core does not reference.</summary>
+/// <summary>
+/// Executes ASP.NET Core <c>IResult</c> values through a callback, because this assembly does not reference
+/// ASP.NET Core.
+/// </summary>
 internal sealed class HostResults
 {
     /// <summary>

@@ -22,8 +22,8 @@ internal readonly record struct NeededService(Type Type, object? Key)
         );
 
     /// <summary>
-    /// Returns a sentence that says which call registers a service. Empty if the type is the
-    /// application's own.
+    /// Returns a hint for error messages that explains how to register a service. Empty if there is no hint
+    /// for the type.
     /// </summary>
     public static string HintFor(Type type) =>
         typeof(DbTransaction).IsAssignableFrom(type)

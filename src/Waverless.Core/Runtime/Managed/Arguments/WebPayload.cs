@@ -110,8 +110,8 @@ internal static class WebPayload
             : null;
 
     /// <summary>
-    /// Returns whether a request has no payload that could be the argument of a simple parameter:
-    /// no body, or a query string with other parameters.
+    /// Returns whether an HTTP request has no payload that could be bound to a simple parameter: the
+    /// payload is empty, or is a query string with named parameters.
     /// </summary>
     public static bool IsAbsent(FunctionContext context) =>
         IsRequest(context)

@@ -26,8 +26,8 @@ internal sealed class DeadlineSource : IDisposable
     // cannot affect a later use.
     private long _state;
 
-    // Time at which the timer fires, or MaxValue if it is not set. The timer is not reset between
-    // uses. Most invocations end before their deadline, and the next deadline is usually later.
+    // Time at which the timer fires, or MaxValue if the timer is not set. The timer keeps running between
+    // invocations, because most invocations end early and the next deadline is usually later.
     private long _alarm = long.MaxValue;
 
     public DeadlineSource(TimeProvider time, ILogger log)
@@ -92,8 +92,8 @@ internal sealed class DeadlineSource : IDisposable
         long armed;
         do
         {
-            // Must happen before the state is read, so that an invocation that starts later sets
-            // the timer again.
+            // Clear _alarm before reading _state, so that an invocation that starts later sets the timer
+            // again.
             Interlocked.Exchange(ref _alarm, long.MaxValue);
             armed = Volatile.Read(ref _state);
             if ((armed & 1) == 0)

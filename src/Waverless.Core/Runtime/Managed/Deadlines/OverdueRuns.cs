@@ -15,7 +15,8 @@ namespace Waverless.Runtime.Managed;
 internal sealed class OverdueRuns(TimeProvider time, ILogger log)
 {
     /// <summary>
-    /// Time that a function has to end after its token was cancelled, before a warning is logged.
+    /// Grace period after a function's token was cancelled. A warning is logged if the function runs
+    /// longer.
     /// </summary>
     public static readonly TimeSpan UnwindingMax = TimeSpan.FromSeconds(1);
 
