@@ -33,7 +33,7 @@ internal static class DisposableFolder
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // Another process uses the folder, or belongs to another user.
+                // The folder is in use by another process or belongs to another user.
             }
         }
     }

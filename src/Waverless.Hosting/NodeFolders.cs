@@ -99,7 +99,8 @@ internal sealed class NodeFolders : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The operating system cleans up its temporary folder, so the host can stop normally.
+            // A leftover folder does not fail the shutdown, because the operating system cleans up its
+            // temporary files.
             Log.TemporaryLeft(_logger, e, _root);
         }
     }

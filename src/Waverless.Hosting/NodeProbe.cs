@@ -14,7 +14,10 @@ internal sealed record NodeProbe
     /// <summary>Receives the invocations and events.</summary>
     public required IInvocationObserver Observer { get; init; }
 
-    /// <summary>Measures short pauses between attempts while the node's clock stands still.</summary>
+    /// <summary>
+    /// Clock for the short delays between attempts, which must elapse even while the node's test clock is
+    /// stopped.
+    /// </summary>
     public required TimeProvider Pauses { get; init; }
 
     /// <summary>Source of the node's random numbers, such as those of retry delays.</summary>

@@ -187,7 +187,7 @@ public sealed class WaverlessOptions
     /// authority can issue tokens (see docs/cluster.md).
     /// </summary>
     /// <value>
-    /// Default: null, which means two above the port for other nodes. From 1 to 65,535.
+    /// Default: null, which means the node's cluster port plus 2. From 1 to 65,535.
     /// </value>
     public int? JoinPort { get; set; }
 

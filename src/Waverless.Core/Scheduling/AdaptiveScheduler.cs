@@ -205,7 +205,8 @@ internal sealed class RecentStarts
     private readonly ulong[] _entries = new ulong[EntriesMax];
 
     /// <summary>
-    /// Returns whether the app was sent to the node since the node's last or previous report.
+    /// Returns whether the app was sent to the node during the current or the previous interval between the
+    /// node's load reports.
     /// </summary>
     public bool Contains(in NodeView node, ulong app) =>
         Holds(KeyOf(node.Id, node.Report, app)) || Holds(KeyOf(node.Id, node.Report - 1, app));

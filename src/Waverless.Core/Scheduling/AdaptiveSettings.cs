@@ -42,8 +42,9 @@ internal sealed record AdaptiveSettings
     public float HomeUtilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Factor for the waiting time that the owner of a partition measures for itself. An invocation
-    /// that waits on the owner also delays others that would cost more on another node.
+    /// Weight of the waiting time on a partition's owner when the owner itself places an invocation. An
+    /// invocation that waits on the owner also delays other invocations, which would be more expensive to run
+    /// on another node.
     /// </summary>
     public float OwnWaitFactor { get; init; } = 8;
 

@@ -43,8 +43,8 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             allowed = Chosen(allowed, most);
         }
 
-        // Suspected nodes are only removed if others remain. A slow node may be the only one that
-        // matches.
+        // Suspected nodes are excluded only if other nodes remain, because a slow node may be the only node
+        // that matches the affinity.
         var heard = allowed.RemoveAll(node => node.IsSuspected);
         allowed = heard.IsEmpty ? allowed : heard;
         return allowed.IsEmpty
@@ -57,7 +57,7 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
         && (affinity.NodeIds.IsEmpty || affinity.NodeIds.Contains((int)node.Id.Value));
 
     /// <summary>
-    /// Selects a fixed subset of the nodes. If one of them leaves, only that one is replaced.
+    /// Selects a stable subset of the nodes. If a selected node leaves, only that node is replaced.
     /// </summary>
     private ImmutableArray<NodeView> Chosen(ImmutableArray<NodeView> allowed, int most)
     {

@@ -48,7 +48,8 @@ internal sealed class SentWork
 
     private static float Left(ulong bucket, uint now, float drained)
     {
-        // Signed, so that a slightly older time of another thread does not remove any work.
+        // The difference is signed, so that a slightly older timestamp from another thread does not look like
+        // a long elapsed time and empty the bucket.
         var passed = Math.Max(0, (int)(now - (uint)(bucket >> 32)));
         var work = BitConverter.UInt32BitsToSingle((uint)bucket);
         return Math.Max(0, work - (passed * drained / (float)TicksPerMs));

@@ -25,8 +25,8 @@ internal sealed class KeyExpiry(DeadlineParts parts)
             commit.Expire(key.Key.Span, key.Number, key.DeadlineMs, key.Area);
         }
 
-        // The keys were due when they were read. The store time must not be earlier, even if the
-        // clock was set back since.
+        // The keys had expired when they were read. The commit's store time must not be earlier than their
+        // deadlines, even if the clock has been set back since.
         commit.Stamp(default, keys.Max(key => key.DeadlineMs), 0);
         var result = await parts.Commits.CommitAsync(
             partition.App,

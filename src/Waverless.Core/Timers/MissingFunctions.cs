@@ -32,7 +32,7 @@ internal sealed class MissingFunctions(DeadlineParts parts)
 
     private async Task CheckAsync()
     {
-        // A deployment during the check starts another one.
+        // Resets the flag first, so that a deployment during this check starts another check.
         Interlocked.Exchange(ref _isChecking, 0);
         var found = ImmutableSortedSet.CreateBuilder(
             Comparer<FunctionAddress>.Create(

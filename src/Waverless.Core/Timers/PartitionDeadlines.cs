@@ -23,8 +23,8 @@ internal sealed class PartitionDeadlines : IDisposable
     private bool _isSweeping;
     private bool _disposed;
 
-    // The earliest known deadline. During a sweep, the earliest of those that were committed since
-    // its start.
+    // The earliest known deadline. During a sweep, the earliest deadline that was committed since the sweep
+    // started.
     private long _dueMs = long.MaxValue;
 
     // The deadline for which the timer is set.
@@ -185,8 +185,8 @@ internal sealed class PartitionDeadlines : IDisposable
 
                 if (_driver.Parts.NowMs < nowMs)
                 {
-                    // The clock was set back, so the store may have ignored deadlines that were due
-                    // before.
+                    // The clock was set back during the sweep, so the store may have skipped deadlines that
+                    // were due before the change. Sweep again when the clock reaches the same time.
                     return nowMs;
                 }
 

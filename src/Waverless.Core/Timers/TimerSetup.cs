@@ -35,8 +35,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
     /// <summary>Called when another version of an app was deployed.</summary>
     public void Deployed(string app)
     {
-        // The app is often called right after its deployment, so unnecessary work must not delay
-        // that call.
+        // Skips apps without timers: an app is often called right after its deployment, and unnecessary work
+        // would delay that call.
         if (_started && HasTimers(app))
         {
             parts.Tasks.Start(() => RetryAsync(app));
@@ -151,7 +151,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
     }
 
     /// <summary>
-    /// Returns the present name of a function that had the given name. Null if there is none.
+    /// Returns the current name of the function whose former name is given. Null if no function had that
+    /// name.
     /// </summary>
     private static string? Renamed(AppManifest manifest, string name) =>
         manifest.Functions.FirstOrDefault(function => function.FormerNames.Contains(name))?.Name;
@@ -210,7 +211,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
         }
 
-        // The marker remains if another timer was suspended in the meantime.
+        // The marker key for suspended timers is not deleted if another timer was suspended in the meantime.
         commit.DeleteIfRevision(TimerKeys.Resting, marker.Number, KeyArea.System);
         return await CommitAsync(partition, commit);
     }

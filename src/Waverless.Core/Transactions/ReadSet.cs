@@ -140,8 +140,8 @@ internal sealed class ReadSet(FunctionAddress function)
         );
 
     /// <summary>
-    /// Returns whether a range that starts at a key overlaps or continues a range with the given
-    /// end.
+    /// Returns whether a range that starts at <paramref name="from"/> overlaps or adjoins an earlier range
+    /// that ends at <paramref name="end"/>.
     /// </summary>
     private static bool IsInside(KvKey from, KvKey end) =>
         end.Utf8.IsEmpty || KeyOrder.Instance.Compare(from, end) <= 0;

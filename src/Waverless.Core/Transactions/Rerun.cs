@@ -52,8 +52,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             }
             else
             {
-                // Only writers that do not wait for turns can still cause conflicts. Give them time
-                // to finish.
+                // This run already holds the exclusive turn, so the conflict came from a writer that ignores
+                // turns. Give that writer time to finish.
                 await Task.Delay(Pause(), runner.Pauses, bound.Token);
             }
         }

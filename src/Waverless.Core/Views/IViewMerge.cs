@@ -6,7 +6,7 @@ namespace Waverless.Views;
 /// <summary>Merges the results of several nodes.</summary>
 internal interface IViewMerge
 {
-    /// <summary>Whether the merged result already lists nodes that are down.</summary>
+    /// <summary>Whether the merged result itself lists the nodes that are down.</summary>
     bool NamesCountedOut => false;
 
     /// <summary>Writes the properties of the merged object.</summary>

@@ -9,7 +9,10 @@ namespace Waverless.Views;
 /// </summary>
 internal static class MergedObject
 {
-    /// <summary>Name of a property whose counts become properties of the merged object.</summary>
+    /// <summary>
+    /// Name of the property with invocation counts. The merged counts are written directly into the merged
+    /// object.
+    /// </summary>
     public const string Runs = "runs";
 
     private const string Functions = "functions";

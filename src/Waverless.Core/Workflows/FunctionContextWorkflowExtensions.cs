@@ -118,7 +118,8 @@ public static class FunctionContextWorkflowExtensions
         var batch = new KvBatch();
         if (message.Options.Delay > TimeSpan.Zero)
         {
-            // Events and cancellations reach only workflows that have a status.
+            // Creates the workflow's status now, without the delay, because a workflow without a status
+            // cannot receive events or cancellations.
             var announce = new WorkflowInput(WorkflowInputKind.Announce);
             batch.Add(
                 message with

@@ -85,7 +85,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
         finally
         {
-            // Removes the signal. Other callers that wait for it read the status and wait again.
+            // Removes this workflow's change signal. Other callers that wait for the signal wake up, read the
+            // status and wait again.
             runs.Changed(signal);
         }
     }

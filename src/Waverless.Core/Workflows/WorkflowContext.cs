@@ -269,8 +269,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Separates changed code from the code with which running workflows began. Returns false in workflows
-    /// that have already passed this point.
+    /// Marks a change in the workflow's code. Returns true if the workflow should run the new code, and false
+    /// if the workflow passed this point before the change was deployed.
     /// </summary>
     /// <param name="change">Name of the change.</param>
     public bool Changed(string change)
@@ -310,8 +310,8 @@ public sealed partial class WorkflowContext
         Turn.Run.Next = JsonSerializer.SerializeToUtf8Bytes(input, type);
 
     /// <summary>
-    /// Continues synchronously on the thread that completes a task. User code that does the same with
-    /// <c>ConfigureAwait(false)</c> then stays on the thread of the workflow.
+    /// Awaits a task so that the continuation runs synchronously on the thread that completes the task. User
+    /// code that awaits with <c>ConfigureAwait(false)</c> then stays on the workflow's thread.
     /// </summary>
     private static ConfiguredTaskAwaitable<T> Here<T>(Task<T> task) => task.ConfigureAwait(false);
 

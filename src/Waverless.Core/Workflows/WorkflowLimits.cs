@@ -41,21 +41,22 @@ internal static class WorkflowLimits
     public const int ShownBytesMax = 4 * 1024;
 
     /// <summary>
-    /// Number of messages after which a commit ends. Further steps of the workflow follow in another commit.
+    /// Number of messages at which a commit is full. Further steps of the workflow go into the next commit.
     /// </summary>
     public const int MessagesPerCommit = MessageLimits.MessagesMax / 2;
 
-    /// <summary>Number of writes after which a commit ends.</summary>
+    /// <summary>Number of writes at which a commit is full.</summary>
     public const int WritesPerCommit = 5_000;
 
-    /// <summary>Number of bytes after which a commit ends.</summary>
+    /// <summary>Size in bytes at which a commit is full.</summary>
     public const int BytesPerCommit = 4 * 1024 * 1024;
 
     /// <summary>Maximum number of workflows that one request reads from a partition.</summary>
     public const int ScannedMax = 1_000;
 
     /// <summary>
-    /// Returns the time until a history is compared with the code again: from 10 seconds to an hour.
+    /// Returns the delay before a mismatched history is compared with the workflow's code again: from 10
+    /// seconds to 1 hour.
     /// </summary>
     /// <param name="checks">Number of comparisons that failed after the first one.</param>
     public static TimeSpan RecheckDelay(long checks) =>

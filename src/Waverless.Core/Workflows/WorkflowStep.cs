@@ -45,7 +45,7 @@ public sealed record WorkflowStep
     /// <summary>Result of the step. Empty if it has none.</summary>
     public ReadOnlyMemory<byte> Result { get; init; }
 
-    /// <summary>Converts the history of a workflow.</summary>
+    /// <summary>Converts the history items of a workflow to a list of steps and events.</summary>
     internal static IReadOnlyList<WorkflowStep> Of(IEnumerable<HistoryItem> history)
     {
         var steps = new List<WorkflowStep>();

@@ -16,6 +16,8 @@ internal sealed record ClientMethod(
     EquatableArray<ClientParameter> Parameters
 )
 {
-    /// <summary>Text that is the same for methods that C# cannot distinguish.</summary>
+    /// <summary>
+    /// Name and parameter types of the method. Methods with equal signatures cannot be overloads in C#.
+    /// </summary>
     public string Signature => $"{Name}({string.Join(", ", Parameters.Select(one => one.Type))})";
 }

@@ -40,7 +40,7 @@ internal sealed record KeyPiece(string Text, string? Type);
 /// <param name="IsIndexed">Whether an index contains the property.</param>
 internal sealed record EntityProperty(string Name, string Type, bool IsIndexed);
 
-/// <summary>Describes how the values of JSON properties become an instance.</summary>
+/// <summary>Describes how an entity is created from the values of its JSON properties.</summary>
 /// <param name="Values">The stored properties.</param>
 /// <param name="Arguments">Number of values that are arguments of the constructor.</param>
 internal sealed record EntityShape(EquatableArray<JsonValue> Values, int Arguments);

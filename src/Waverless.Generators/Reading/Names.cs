@@ -73,8 +73,8 @@ internal static class Names
         type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);
 
     /// <summary>
-    /// Returns the full name of a type for generated code, with <c>?</c> for text and other
-    /// references that can be null.
+    /// Returns the full name of a type for generated code, including the <c>?</c> of nullable reference
+    /// types.
     /// </summary>
     public static string OfNullable(ITypeSymbol type) =>
         type.ToDisplayString(

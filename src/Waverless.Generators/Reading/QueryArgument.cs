@@ -30,8 +30,8 @@ internal static class QueryArgument
     }
 
     /// <summary>
-    /// Reads the argument from the query string. If the query string does not contain it, the other
-    /// argument is used.
+    /// Returns an argument that is read from the query string, with <paramref name="other"/> as the fallback
+    /// if the query string lacks the value.
     /// </summary>
     public static Argument OrElse(IParameterSymbol parameter, Argument other)
     {

@@ -95,8 +95,8 @@ internal sealed class RequestArgument
     }
 
     /// <summary>
-    /// Returns the beginning of the call with which a client adds the value. Functions find route
-    /// values in the query string if the call has no route.
+    /// Returns the start of the C# call with which a generated client adds a header or query parameter. Route
+    /// values are sent as query parameters, which functions read if the request has no route.
     /// </summary>
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";

@@ -24,7 +24,8 @@ internal static class MethodWriter
             .Arguments.Select((argument, i) => (argument, Local: $"argument{i}"))
             .ToList();
         var names = arguments.Select(one => one.Local);
-        // The payload is read last, so that its errors are reported with those of the parameters.
+        // The payload is read last, so that its validation errors are reported together with those of the
+        // other parameters.
         foreach (var (argument, local) in arguments.OrderBy(one => one.argument.IsAwaited))
         {
             code.Line($"{argument.Type} {local} = {argument.Value};");

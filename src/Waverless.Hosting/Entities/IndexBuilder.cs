@@ -9,8 +9,8 @@ using Waverless.Kv;
 namespace Waverless.Hosting.Entities;
 
 /// <summary>
-/// Builds the new indexes of an entity, and converts entities of earlier versions of the program, in
-/// the background after the host's start.
+/// Builds the new indexes of an entity type and migrates entities that earlier versions of the program
+/// stored. Runs in the background after the host has started.
 /// </summary>
 internal sealed class IndexBuilder<T>(
     string app,

@@ -26,7 +26,8 @@ internal sealed class KnownNodesWriter(ClusterMember cluster, JoinedFolder folde
     }
 
     /// <summary>
-    /// Saves the current list, which can be newer than the view that triggered the call.
+    /// Saves the current list of nodes, which can be newer than the membership change that triggered this
+    /// call.
     /// </summary>
     private void KeepNewest()
     {

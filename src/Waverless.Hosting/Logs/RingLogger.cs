@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.Hosting.Logs;
 
 /// <summary>
-/// Writes log entries to the ring. Low-level entries of other categories are disabled, so that
-/// logging per request costs nothing.
+/// Writes log entries to the <see cref="LogRing"/>. Categories outside Waverless are enabled only from level
+/// Warning, so that per-request logging has no cost.
 /// </summary>
 internal sealed class RingLogger(LogRing ring, string category) : ILogger
 {

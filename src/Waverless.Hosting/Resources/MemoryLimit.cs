@@ -14,8 +14,8 @@ internal static class MemoryLimit
     // Control groups version 1 use a number near 2^63 for "no limit".
     private const long None = 1L << 60;
 
-    // Read once when the process starts, as the garbage collector does: the node uses the limit
-    // four times a second.
+    // Read only once, when the process starts, because the node needs the limit four times a second. The
+    // garbage collector also reads the limit only once.
     private static readonly long? _ofGroup = OfThisProcess();
 
     /// <summary>Available memory in bytes. Null if unknown.</summary>

@@ -72,8 +72,8 @@ internal sealed class MergedLogs : IViewMerge
             .OrderBy(item => item.line.GetProperty(Time).GetString(), StringComparer.Ordinal)
             .ToList();
 
-        // A client that follows the log gets all entries, because each node has already advanced
-        // its position and applied the limit.
+        // The merged list is not truncated for a client that follows the log. Each node has already applied
+        // the limit and advanced its position, so omitted entries would be lost.
         var shown = IsPosition(query["since"]) ? all : all.TakeLast(page.Limit);
         json.WriteStartArray(Lines);
         foreach (var (node, line) in shown)

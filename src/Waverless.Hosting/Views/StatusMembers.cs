@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Writes members of jobs and workflows.</summary>
+/// <summary>Writes JSON properties for the status of jobs and workflows.</summary>
 internal static class StatusMembers
 {
     /// <summary>Writes a time unless it is null.</summary>

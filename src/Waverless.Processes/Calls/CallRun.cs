@@ -72,8 +72,8 @@ internal sealed class CallRun(
             var isLate = call.Deadline.Remaining(time) == TimeSpan.Zero;
             if (running.IsCancelled || (isLate && result.Status != Status.Completed))
             {
-                // A function that watches its deadline may stop slightly before the node cancels
-                // it.
+                // A failure after the deadline counts as a cancellation, because a function that checks its
+                // own deadline may stop slightly before the node cancels it.
                 throw new OperationCanceledException();
             }
 

@@ -187,7 +187,8 @@ internal static class HostRequests
         };
         if (result.HttpStatus >= 400)
         {
-            // Callers expect the function's normal response if the status is STATUS_COMPLETED.
+            // Reports an HTTP error status as a failure, because callers treat the body of a STATUS_COMPLETED
+            // reply as the function's normal response.
             reply.Status = Status.Failed;
             reply.HttpStatus = (uint)result.HttpStatus;
             reply.Error = $"It answered with status {result.HttpStatus}: {result.Text}";

@@ -46,7 +46,7 @@ internal sealed class ProcessCall(
     /// <summary>Sets the answer. Further answers have no effect.</summary>
     public void Complete(Result result)
     {
-        // Announce the waiting caller before the answer is set, because the caller can resume
+        // Registers the caller as an expected writer before the answer is set, because the caller can resume
         // immediately afterwards.
         if (isAsked && Interlocked.Exchange(ref _isAnswered, 1) == 0)
         {
@@ -78,8 +78,8 @@ internal sealed class ProcessCall(
     /// <param name="retired">Cancelled when another version of the app is deployed.</param>
     public bool TryCancel(CancellationToken retired)
     {
-        // Set before the function is notified, so that its reaction is not treated as the answer.
-        // An answer that has already arrived remains valid.
+        // IsCancelled is set before the cancel frame is sent, so that the function's response to the
+        // cancellation is not treated as its result. A result that has already arrived remains valid.
         (_retired, IsCancelled) = (retired, !Answer.IsCompleted);
         return connection.Send(new Frame { Id = id, Cancel = new Cancel() });
     }
@@ -87,8 +87,8 @@ internal sealed class ProcessCall(
     /// <summary>Cancels the call on the node and sends the process a request to stop it.</summary>
     public void Interrupt(CancellationToken ct)
     {
-        // Cancelled before the function is notified, so that its reaction is not treated as the
-        // answer.
+        // The task is cancelled before the process is notified, so that the function's response to the
+        // cancellation is not treated as its result.
         _answer.TrySetCanceled(ct);
         connection.Send(new Frame { Id = id, Cancel = new Cancel() });
     }

@@ -21,8 +21,8 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private bool _isClosed;
 
     /// <summary>
-    /// Returns the status of the last rejected request that the function received as the given
-    /// protocol status. Null if there was none.
+    /// Returns the original status of the last rejected request whose rejection was sent to the function as
+    /// the given protocol status. Null if there was no such request.
     /// </summary>
     public InvocationStatus? RefusalLike(Status status)
     {

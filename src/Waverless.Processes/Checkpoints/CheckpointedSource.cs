@@ -59,8 +59,8 @@ internal sealed class CheckpointedSource(
 
         var mayBeSaved = await MayBeSavedAsync();
         var anew = mayBeSaved ? checkpointer.Starting(plan, folder.Image) : plan;
-        // The start files can change after the checkpoint, so a process that will be saved must not
-        // have them open.
+        // A process that will be checkpointed starts without the prepared start files, because those files
+        // can change after the checkpoint.
         var instance =
             learned is null || mayBeSaved
                 ? await starter.StartAsync(anew, ct)

@@ -5,7 +5,7 @@ using Waverless.Processes.Packages;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Packs files into one archive, together with the date of the app version's files.
+/// Packs files into one archive, together with the modification time of the app version's files.
 /// </summary>
 internal static class PackedFiles
 {

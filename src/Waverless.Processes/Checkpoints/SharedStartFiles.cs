@@ -20,7 +20,7 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
     public const int BytesMax = 64 << 20;
 
     /// <summary>
-    /// Maximum number of stored files per app, for different versions and runtimes.
+    /// Maximum number of stored archives per app. Each app version and runtime has its own archive.
     /// </summary>
     public const int PerAppMax = 4;
 

@@ -131,8 +131,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
         {
-            // Read before requesting files from the other nodes, so that files that another node
-            // has created in the meantime are used.
+            // The flag is read before files are requested from the other nodes, so that this node creates its
+            // own files only after a final check for shared files.
             var canMake = _hasLearned.Task.IsCompleted;
             if (_isThere = await _exchange.TryFetchAsync(_files, ct))
             {

@@ -43,9 +43,9 @@ internal static class StartKey
     }
 
     /// <summary>
-    /// Returns a key that is equal on all nodes that can use the same <see cref="IStartFiles"/>.
-    /// Each runtime also checks the files itself, but ignores files that do not match. With the
-    /// key, the node creates new files instead.
+    /// Returns a key that is equal on all nodes that can use the same <see cref="IStartFiles"/>. A runtime
+    /// silently ignores files that do not match it. The key lets the node detect the mismatch and create new
+    /// files.
     /// </summary>
     /// <inheritdoc cref="Of" path="/param"/>
     public static string Everywhere(string version, StartPlan plan)

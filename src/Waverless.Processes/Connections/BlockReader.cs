@@ -75,8 +75,7 @@ internal sealed class BlockReader(Socket socket) : IDisposable
     }
 
     /// <summary>
-    /// Makes room in the buffer for a block of the given length, from the start of the next block
-    /// on.
+    /// Ensures that the buffer can hold a block of the given length, counted from the first unread byte.
     /// </summary>
     private void MakeRoom(int bytes)
     {

@@ -244,7 +244,8 @@ internal sealed class ProcessConnection : IDisposable
             {
                 Volatile.Write(ref _hasSpoken, 1);
 
-                // All frames that these results cause are sent with one write.
+                // Holds back outgoing frames while the received frames are handled, so that the outgoing
+                // frames are sent with one write.
                 _channel.Expect();
                 while (_channel.Take() is { } frame)
                 {

@@ -117,9 +117,9 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Returns whether processes can join child groups. Only the root group, which has no type, can
-    /// contain both processes and child groups. In other groups, some controllers could still be
-    /// enabled, but no process could join a child group.
+    /// Returns whether processes can join child groups of the node's group. Only the root group, which has no
+    /// <c>cgroup.type</c> file, can contain both processes and child groups with processes. Any other group
+    /// must be empty, even though the kernel allows some controllers to be enabled in a non-empty group.
     /// </summary>
     private static bool IsFree(string own) =>
         !File.Exists(Path.Combine(own, "cgroup.type"))

@@ -3,8 +3,8 @@ using Waverless.Kv.Logs;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// The database transaction of an invocation. Scoped service of hosts whose functions can have such
-/// transactions.
+/// Provides the database transaction of an invocation. Registered as a scoped service in hosts whose
+/// functions can use database transactions.
 /// </summary>
 internal interface ITransactionScope
 {
@@ -21,8 +21,8 @@ internal interface ITransactionScope
     ValueTask ConnectAsync(CancellationToken ct);
 
     /// <summary>
-    /// Returns the error of the database that has caused an exception of the function. Null if there
-    /// is none.
+    /// Returns the database error that caused an exception in the function. Null if the exception has another
+    /// cause.
     /// </summary>
     TransactionFailure? FailureOf(Exception exception);
 }

@@ -187,8 +187,8 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             return !running.IsCompleted;
         }
 
-        // A function that observes its token has a moment to clean up, but not if its caller has
-        // disconnected or the node stops.
+        // A function that observes its token gets a short time to clean up, unless its caller has
+        // disconnected or the node is stopping.
         var mayCleanUp = ct.IsCancellationRequested
             ? call.Run is { IsCancelled: true }
             : context.ObservesCancellation;

@@ -18,17 +18,18 @@ internal sealed record ManagedEnvironment(
 )
 {
     /// <summary>
-    /// Whether functions can have database transactions, so that <see cref="ITransactionScope"/> is
-    /// a service.
+    /// Whether functions can use database transactions. If true, <see cref="ITransactionScope"/> is a
+    /// registered service.
     /// </summary>
     public bool HasTransactions { get; init; }
 
     /// <summary>
-    /// Whether there are typed clients, so that <see cref="Invocations.FunctionCaller"/> is a service.
+    /// Whether the host has typed function clients. If true, <see cref="Invocations.FunctionCaller"/> is a
+    /// registered service.
     /// </summary>
     public bool HasClients { get; init; }
 
-    /// <summary>Runs results of the host's web framework.</summary>
+    /// <summary>Executes the result objects of the host's web framework that functions return.</summary>
     public HostResults Results { get; init; } = new();
 
     /// <summary>Functions that are still running after their deadline.</summary>

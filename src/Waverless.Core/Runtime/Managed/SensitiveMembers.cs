@@ -12,7 +12,9 @@ namespace Waverless.Runtime.Managed;
 /// </summary>
 internal static class SensitiveMembers
 {
-    /// <summary>Returns the declaration with the sensitive members of a JSON type.</summary>
+    /// <summary>
+    /// Returns a copy of the declaration to which the sensitive members of a JSON type are added.
+    /// </summary>
     public static FunctionDeclaration AddTo(FunctionDeclaration declaration, JsonTypeInfo type) =>
         Add(declaration, Of(type));
 
@@ -25,8 +27,8 @@ internal static class SensitiveMembers
     }
 
     /// <summary>
-    /// Returns the declaration with the sensitive parameters of a method, and the sensitive members
-    /// of its parameters' types and of its result.
+    /// Returns a copy of the declaration to which the sensitive parameters of a method are added, together
+    /// with the sensitive members of the parameter types and the return type.
     /// </summary>
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     public static FunctionDeclaration AddTo(FunctionDeclaration declaration, MethodInfo method)

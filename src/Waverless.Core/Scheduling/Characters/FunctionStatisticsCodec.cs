@@ -33,8 +33,8 @@ internal sealed class FunctionStatisticsCodec
             {
                 if (before == 0 && writer.Position == 0)
                 {
-                    // This function alone does not fit. It is skipped so that the others do not
-                    // wait for it.
+                    // The statistics of this function do not fit even into an empty report. Skip the
+                    // function, so that it does not block the reports of the other functions.
                     continue;
                 }
 

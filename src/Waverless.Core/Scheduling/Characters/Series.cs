@@ -6,8 +6,8 @@ namespace Waverless.Scheduling.Characters;
 internal sealed class Series
 {
     /// <summary>
-    /// Minimum number of values. It is not reduced further over time, so that functions that rarely
-    /// run keep their statistics.
+    /// Total weight at or below which the recorded values no longer decay, so that functions that rarely run
+    /// keep their statistics.
     /// </summary>
     private const float TotalKept = 16;
 

@@ -9,8 +9,8 @@ namespace Waverless.Scheduling.Characters;
 /// </summary>
 internal sealed class Tally
 {
-    // These counters only increase and may overflow. The reader stores the values that it has
-    // already read.
+    // The counters in _recorded only increase and may overflow. _taken holds the counts that were already
+    // added to the histogram.
     private readonly uint[] _recorded = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private readonly uint[] _untold = new uint[LogBuckets.Count];

@@ -1,8 +1,8 @@
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Kind of an item in the history of a workflow. Kinds below <see cref="Started"/> are steps that the
-/// code has begun, the others are inputs. The values are part of the disk format.
+/// Kind of an item in the history of a workflow. Values below <see cref="Started"/> are steps that the
+/// workflow's code started. All other values are inputs to the code. The values are part of the disk format.
 /// </summary>
 internal enum HistoryKind : byte
 {
@@ -24,7 +24,9 @@ internal enum HistoryKind : byte
     /// <summary>Writes and messages of the workflow.</summary>
     Write = 6,
 
-    /// <summary>Version of the code with which the workflow began. The name is its number.</summary>
+    /// <summary>
+    /// Version of the code with which the workflow began. The item's name contains the version number.
+    /// </summary>
     Version = 7,
 
     /// <summary>Start of the workflow with its input.</summary>
@@ -73,13 +75,13 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public string? Type { get; init; }
 
-    /// <summary>Input or result. For errors, the text.</summary>
+    /// <summary>Input or result of the item. For an error, the error message.</summary>
     public ReadOnlyMemory<byte> Data { get; init; }
 
     /// <summary>Time in Unix milliseconds at which a wait ends. 0 if there is none.</summary>
     public long DueMs { get; init; }
 
-    /// <summary>Whether the code has begun the item. False for inputs.</summary>
+    /// <summary>Whether the item is a step that the workflow's code started. False for inputs.</summary>
     public bool IsStep => Kind < HistoryKind.Started;
 
     /// <summary>Whether the item is a step that completes immediately.</summary>

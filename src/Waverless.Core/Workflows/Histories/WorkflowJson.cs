@@ -98,7 +98,10 @@ internal static class WorkflowJson
         }
     }
 
-    /// <summary>Creates a result from a body, its media type and its head.</summary>
+    /// <summary>
+    /// Creates a result from a body and a string that combines the media type with the HTTP status and
+    /// headers.
+    /// </summary>
     public static InvocationResult ResultOf(ReadOnlyMemory<byte> body, string? type)
     {
         var (contentType, head) = ResponseHead.Split(type);

@@ -25,11 +25,12 @@ internal sealed class WorkflowRecords(string function, string id)
     private readonly List<HistoryRecord> _records = [];
     private readonly HashSet<string> _causes = new(StringComparer.Ordinal);
 
-    // Number of records in the store, and number of leading records that are unchanged.
+    // _stored is the number of records in the store. _unchanged is the number of leading records that do not
+    // have to be written again.
     private int _stored;
     private int _unchanged;
 
-    /// <summary>Inputs that the code has not received, because it cannot run.</summary>
+    /// <summary>Inputs that are held back because the workflow's code cannot run at present.</summary>
     public List<HistoryItem> Waiting { get; } = [];
 
     /// <summary>Size of all records in bytes.</summary>
@@ -84,15 +85,17 @@ internal sealed class WorkflowRecords(string function, string id)
     }
 
     /// <summary>
-    /// Returns whether the store contains exactly these records. Compares only the last one, because each
-    /// change of a history adds the id of an event to its end.
+    /// Returns whether the store contains exactly these records. Compares only the last record, because each
+    /// change appends the id of an event to the history.
     /// </summary>
     public async ValueTask<bool> AreStoredAsync(RecordReader store, CancellationToken ct) =>
         await store.ReadRecordAsync(KeyOf(_records.Count - 1), ct) is { } last
         && last.Span.SequenceEqual(_records[^1].Bytes)
         && await store.ReadRecordAsync(KeyOf(_records.Count), ct) is null;
 
-    /// <summary>Returns whether a commit recorded progress during an event.</summary>
+    /// <summary>
+    /// Returns whether the history contains items that were added while the given event was processed.
+    /// </summary>
     public bool HasRecorded(string cause) => _causes.Contains(cause);
 
     /// <summary>Adds an item that the code has begun or received. No inputs may be waiting.</summary>

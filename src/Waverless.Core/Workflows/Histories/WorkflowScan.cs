@@ -36,7 +36,8 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             }
             catch (StorageException silent) when (silent.Error == StorageError.Unavailable)
             {
-                // The page still contains the workflows of the other partitions.
+                // Skips the unavailable partition. The page still contains the workflows of the other
+                // partitions.
             }
 
             key = null;

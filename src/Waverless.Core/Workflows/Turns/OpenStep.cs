@@ -64,7 +64,9 @@ internal sealed class OpenStep(HistoryItem item)
         }
     }
 
-    /// <summary>Continues the code that waits for the step, because the workflow is cancelled.</summary>
+    /// <summary>
+    /// Resumes the code that awaits the step with an <see cref="OperationCanceledException"/>.
+    /// </summary>
     public void Cancel() => _ended.TrySetException(new OperationCanceledException(CancelledText));
 
     public override string ToString()

@@ -52,7 +52,8 @@ internal sealed class RepeatableRandom(ulong seed, WorkflowRun run) : Random(0)
 
     private ulong NextBits()
     {
-        // Not allowed in steps: recorded steps do not run again, so their numbers would be returned twice.
+        // Steps must not use this generator. A recorded step is skipped on replay, so the numbers that it
+        // drew would be returned again to later code.
         run.DemandCurrent();
         _state += 0x9E3779B97F4A7C15;
         var bits = _state;

@@ -82,7 +82,8 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
 
         if (Transaction is { Idle.IsCompleted: false } committing)
         {
-            // Closing the connection now could cancel a commit that waits for a standby.
+            // Delays the disposal, because closing the connection now could cancel a commit that is waiting
+            // for a standby database server.
             _ = DisposeAfterAsync(committing.Idle);
         }
         else if (_scope is { } scope)

@@ -18,7 +18,10 @@ internal sealed record LoadedWorkflow(
 /// <param name="cachedFrom">Number of items that a history must have to be kept.</param>
 internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.CachedFrom)
 {
-    /// <summary>History length, in items, at which replaying the code takes longer than a commit.</summary>
+    /// <summary>
+    /// Minimum number of history items for a workflow to be cached. From this length on, a replay of the code
+    /// takes longer than a commit.
+    /// </summary>
     public const int CachedFrom = 32;
 
     /// <summary>Maximum number of workflows.</summary>

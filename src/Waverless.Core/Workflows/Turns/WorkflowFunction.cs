@@ -117,7 +117,8 @@ internal static class WorkflowFunction
     {
         await context.BufferPayloadAsync();
 
-        // The caller must find the workflow at once, so its status is written in this partition and commit.
+        // The caller must be able to find the workflow immediately, so the workflow's status is written to
+        // the current partition as part of this commit.
         var host = (IWorkflowHost)context.Host;
         var id = NewIdIn(context.Call.Home, host);
         var message = WorkflowMessage.Start(

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Workflows;
 
 /// <content>
-/// Cancels the code. Called functions cannot be stopped, so the code first receives their results and can
-/// add their compensations. Meanwhile, it begins no further steps.
+/// Handles the cancellation of a workflow. Called functions cannot be stopped, so the workflow's code first
+/// receives their results and can add compensations for them. No new steps start in the meantime.
 /// </content>
 [SuppressMessage(
     "Design",
@@ -17,7 +17,8 @@ internal sealed partial class WorkflowRun
     private bool _isCancelRequested;
     private bool _isAbandoned;
 
-    // Steps that throw after the last running call ends. Null if no cancellation is pending.
+    // Cancelled steps, which throw their cancellation exception after the last running call has ended. Null
+    // if no cancellation is pending.
     private List<OpenStep>? _stopped;
 
     public CancellationToken Cancellation => _cancellation.Token;
@@ -25,7 +26,7 @@ internal sealed partial class WorkflowRun
     /// <summary>Whether a cancellation has an effect. Compensations cannot be cancelled.</summary>
     public bool CanBeCancelled => !_isCancelRequested && _undoing is null && !IsOver;
 
-    /// <param name="abandonsCalls">Whether the results of calls are no longer expected.</param>
+    /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
     private void RequestCancellation(bool abandonsCalls)
     {
         if (CanBeCancelled)
@@ -53,8 +54,9 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Returns whether a step must not begin while a cancellation is pending. The code does not wait for
-    /// writes and markers, so it could not detect that they are missing.
+    /// Returns whether a pending cancellation prevents a step of this kind from starting. Writes and markers
+    /// are normally still allowed: the workflow's code does not await them, so it could not detect that they
+    /// were skipped.
     /// </summary>
     private bool IsStopped(HistoryKind kind) =>
         kind switch
@@ -77,7 +79,8 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Skips the next item if the history was truncated at that item. Returns whether the item was skipped.
+    /// Skips the next history item if it marks the point where a cancellation truncated the history. Returns
+    /// whether the item was skipped.
     /// </summary>
     private bool PassAbandoned()
     {

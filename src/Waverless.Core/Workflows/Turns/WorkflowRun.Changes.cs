@@ -77,7 +77,10 @@ internal sealed partial class WorkflowRun
         return version;
     }
 
-    /// <summary>Returns whether the code must begin an item of the history.</summary>
+    /// <summary>
+    /// Returns whether a history item is a step that the workflow's code must repeat on replay. Change
+    /// markers are optional.
+    /// </summary>
     private static bool IsRequired(HistoryItem item) =>
         item is { IsStep: true, Kind: not HistoryKind.Change };
 
@@ -95,7 +98,7 @@ internal sealed partial class WorkflowRun
         return _at < history.Count ? history[_at] : null;
     }
 
-    /// <summary>Stops the workflow, because its code does not match the history.</summary>
+    /// <summary>Stops the workflow because its code does not match the recorded history.</summary>
     /// <param name="instead">Description of what the code does.</param>
     /// <param name="recordedAt">Position of the item that the code should begin. Null for the next one.</param>
     private void Diverge(string instead, int? recordedAt = null)

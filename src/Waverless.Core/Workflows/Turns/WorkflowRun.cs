@@ -47,7 +47,7 @@ internal sealed partial class WorkflowRun(
     /// <summary>Whether the calling code is the workflow's own code, and not a step.</summary>
     public bool IsCurrent => _scheduler.IsCurrent;
 
-    /// <summary>Whether steps wait for their code to be started.</summary>
+    /// <summary>Whether there are steps whose code is ready to be started.</summary>
     public bool HasReadySteps => _ready.Count > 0;
 
     /// <summary>Steps that have begun and not ended, in order.</summary>
@@ -76,7 +76,9 @@ internal sealed partial class WorkflowRun(
     /// </summary>
     public int? DivergedAt { get; private set; }
 
-    /// <summary>Input with which the workflow starts again. Null if it does not.</summary>
+    /// <summary>
+    /// Input of the next run after <c>ContinueAsNew</c>. Null if the code has not called that method.
+    /// </summary>
     public ReadOnlyMemory<byte>? Next { get; set; }
 
     /// <summary>Events and cancellations that the code has not received.</summary>
@@ -295,7 +297,8 @@ internal sealed partial class WorkflowRun(
                 End(step, null);
                 break;
             case HistoryKind.Failed when _stopped is not null:
-                // The error is usually the cancellation of a child workflow.
+                // A cancellation is pending, so the step is treated as cancelled. Its error usually comes
+                // from a child workflow that was cancelled too.
                 _open.Remove(step.Number);
                 _stopped.Add(step);
                 break;
@@ -313,8 +316,8 @@ internal sealed partial class WorkflowRun(
     }
 
     /// <summary>
-    /// Continues the code that waits for a step. Without the context, code that uses
-    /// <c>ConfigureAwait(false)</c> continues here too, and not on the thread pool.
+    /// Resumes the code that awaits a step. The synchronization context is cleared during the call, so that
+    /// code that uses <c>ConfigureAwait(false)</c> also resumes on this thread and not on the thread pool.
     /// </summary>
     private void Continue(Action end)
     {
@@ -372,8 +375,9 @@ internal sealed partial class WorkflowRun(
             : $"{failure.GetType().Name}: {failure.Message}";
 
     /// <summary>
-    /// Returns the wait that receives an event. Newer waits come first, because the code may have abandoned
-    /// older ones with <c>Task.WhenAny</c>. Waits that began together keep their original order.
+    /// Returns the open wait step that receives an event with the given name. The newest wait is preferred,
+    /// because the code may have abandoned older waits with <c>Task.WhenAny</c>. Waits that began together
+    /// are served in their original order.
     /// </summary>
     private OpenStep? WaitFor(string name) =>
         _open

@@ -13,7 +13,7 @@ internal sealed partial class WorkflowTurn
     // Messages and writes of new steps, by the number of the step.
     private readonly Dictionary<long, KvBatch> _effects = [];
 
-    // Number of items of the history that are in the records.
+    // Number of history items that were already added to the stored records.
     private int _saved;
 
     // Whether there are results or effects that must be stored before another step begins.
@@ -25,7 +25,9 @@ internal sealed partial class WorkflowTurn
     // Size of the messages and writes in the next commit, in bytes.
     private long _effectBytes;
 
-    /// <summary>Time for which the records are still kept. Null if the workflow has not ended.</summary>
+    /// <summary>
+    /// Remaining retention time of the workflow's records. Null if the workflow has not ended.
+    /// </summary>
     private TimeSpan? Lifetime =>
         _status is { HasEnded: true, EndedAt: { } ended }
             ? ended + _host.Records.Retention - Now
@@ -103,7 +105,8 @@ internal sealed partial class WorkflowTurn
             await CheckpointAsync();
         }
 
-        // The last commit of a workflow writes all its records again.
+        // The final commit of a workflow rewrites all of its records, so pending changes of a large history
+        // are committed separately first.
         if (_run.IsOver && _records.Bytes > WorkflowLimits.BytesPerCommit)
         {
             await CheckpointAsync();

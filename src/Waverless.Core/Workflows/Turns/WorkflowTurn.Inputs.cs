@@ -18,7 +18,8 @@ internal sealed partial class WorkflowTurn
 
     private Workflow NewStatus()
     {
-        // Callers must find the workflow while its first step runs.
+        // Stores the status before the first step starts, so that callers can find the workflow while that
+        // step runs.
         _mustSave = _isStatusOutdated = true;
         return new Workflow
         {
@@ -58,7 +59,8 @@ internal sealed partial class WorkflowTurn
                 End(WorkflowState.Cancelled, OpenStep.CancelledText, null);
                 return false;
             case WorkflowInputKind.Timer when TimeLeft() is { } left:
-                // A pause can be longer than the delay of a message.
+                // The pause is longer than the maximum delay of a message, so another message is sent for the
+                // remaining time.
                 SendSelf(input, left);
                 return false;
         }
@@ -66,7 +68,8 @@ internal sealed partial class WorkflowTurn
         var received = Received();
         if (_status.HasEnded || !HasStarted)
         {
-            // An event is kept until the workflow starts. A late result is needed if the workflow is retried.
+            // Stores the input for later: an early event is delivered when the workflow starts, and a late
+            // result is needed if the ended workflow is retried.
             if (received is not null && Lifetime is not { Ticks: <= 0 })
             {
                 _records.AppendWaiting(_cause, received);
@@ -102,8 +105,9 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Returns the remaining time if the message covered only a part of a long pause. Otherwise null. The
-    /// message of a shorter pause counts as on time, even if the clock was set back.
+    /// Returns the remaining time of a pause that is longer than the maximum delay of a message. Null if the
+    /// pause is over. A shorter pause is always over when its message arrives, even if the clock was set
+    /// back.
     /// </summary>
     private TimeSpan? TimeLeft() =>
         _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
@@ -112,7 +116,9 @@ internal sealed partial class WorkflowTurn
             ? TimeSpan.FromMilliseconds(step.DueMs - NowMs)
             : null;
 
-    /// <summary>Converts the message to an item of the history. Null if it only continues the code.</summary>
+    /// <summary>
+    /// Converts the message to a history item. Null if the message only resumes the workflow's code.
+    /// </summary>
     private HistoryItem? Received()
     {
         HistoryKind? kind = input.Kind switch
@@ -148,8 +154,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Replaces the outcome of a step with a short error if the history is full. Only steps that run at the
-    /// same time or are retried can fill it this far.
+    /// Replaces the outcome of a step with a short error if the history has reached its size limit. Only
+    /// parallel or retried steps can make the history reach this limit.
     /// </summary>
     private HistoryItem Fit(HistoryItem outcome, long historyBytes)
     {
@@ -205,7 +211,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Resends the messages that end unfinished pauses, because an ended workflow drops these messages.
+    /// Resends the timer messages of unfinished pauses. The original messages were discarded if they arrived
+    /// after the workflow had ended.
     /// </summary>
     private void RestartPauses(IEnumerable<HistoryItem> items)
     {

@@ -68,8 +68,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Sends the cancellation to the child workflows. They may receive it twice if the node stops at this
-    /// point.
+    /// Sends a cancellation message to each child workflow. A child may receive the message twice if the node
+    /// stops during this method.
     /// </summary>
     private async ValueTask CancelChildrenAsync()
     {
@@ -96,7 +96,8 @@ internal sealed partial class WorkflowTurn
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
-                // The records are not written, because they lack the inputs that are still to be delivered.
+                // Commits only the batch. The history records are not written yet, because they lack the
+                // inputs that are still to be delivered.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }
@@ -166,7 +167,8 @@ internal sealed partial class WorkflowTurn
 
     private string ChildId(long step)
     {
-        // Workflows of different functions can have the same id, and call the same child.
+        // Includes a hash of the parent's address in the child's id, because workflows of different functions
+        // can have the same id and call the same child function.
         var parent = SHA256.HashData(Encoding.UTF8.GetBytes(Address.ToString())).AsSpan(0, 3);
         var id = $"{_id}-child-{step}-{Convert.ToHexStringLower(parent)}";
         return WorkflowLimits.RefuseId(id) is null ? id : _host.Records.NewKey();
@@ -190,7 +192,7 @@ internal sealed partial class WorkflowTurn
 
     /// <summary>
     /// Adds the messages and writes of a new step. Returns the error if they are not allowed, otherwise null.
-    /// The error must be recorded, because the code must get it whenever it runs again.
+    /// The caller must record the error, so that the workflow's code gets the same error on every replay.
     /// </summary>
     private byte[]? AddEffects(long step, KvBatch batch)
     {

@@ -65,7 +65,8 @@ internal sealed partial class WorkflowTurn
         }
         finally
         {
-            // After a failed commit, the message runs again. No step may still be running then.
+            // Waits for all running steps. After a failed commit, the message is processed again, and steps
+            // of this attempt must have ended by then.
             while (_running > 0)
             {
                 _abandoned?.Cancel();
@@ -90,7 +91,8 @@ internal sealed partial class WorkflowTurn
             _ = ExecuteAsync(step, scope, usesSql, _abandoned.Token);
             if (!usesSql && scope.Transaction is not null)
             {
-                // The next step could block this thread until the connection of this step is released.
+                // Starts no further step for now. This step holds a database connection, and the next step
+                // could block this thread while it waits for that connection.
                 return;
             }
         }
@@ -158,7 +160,8 @@ internal sealed partial class WorkflowTurn
 
         try
         {
-            // The result must be the first item of the commit that contains the transaction.
+            // Commits earlier history items first, because the step's result must be the first item in the
+            // commit that contains the step's database transaction.
             while (_saved < _history.Count)
             {
                 Save();

@@ -203,10 +203,13 @@ internal sealed partial class WorkflowTurn(
         return loaded;
     }
 
-    /// <summary>Keeps a workflow in memory if it can continue from there.</summary>
+    /// <summary>
+    /// Caches a workflow in memory if a later turn can resume the workflow without a replay.
+    /// </summary>
     private void Keep(LoadedWorkflow? loaded)
     {
-        // Code that holds services must resolve them again, because services are disposed when the turn ends.
+        // A workflow whose own code has resolved services is not cached. The services are disposed when the
+        // turn ends, so the code must be replayed to resolve them again.
         if (
             loaded is { Run: { IsOver: false, Trouble: null }, Records.Waiting: [] }
             && _ownScope is null
@@ -232,7 +235,10 @@ internal sealed partial class WorkflowTurn(
         }
     }
 
-    /// <summary>Adds the current state of the workflow.</summary>
+    /// <summary>
+    /// Adds the workflow's status at the end of the turn to the commit: unfinished, ended or continued as
+    /// new.
+    /// </summary>
     private void Conclude(bool isPaused)
     {
         _status = _status with { Steps = _run.Steps };
@@ -261,7 +267,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Keeps the inputs for later, because the code cannot continue. The steps are unchanged.
+    /// Stores the inputs for later, because the workflow's code cannot continue. The recorded steps are not
+    /// changed.
     /// </summary>
     private void Stop(List<HistoryItem> inputs)
     {
@@ -270,7 +277,8 @@ internal sealed partial class WorkflowTurn(
             _records.AppendWaiting(_cause, item);
         }
 
-        // Matching code can become available with a deployment, or when the partition moves to another node.
+        // Schedules another comparison of code and history, because matching code can become available with a
+        // deployment or when the partition moves to another node.
         var isRecheck = input.Kind == WorkflowInputKind.Recheck;
         var wasStopped = _status.State == WorkflowState.NeedsAttention;
         if (_run.DivergedAt is not null && (isRecheck || !wasStopped))

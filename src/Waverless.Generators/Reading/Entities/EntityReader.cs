@@ -155,7 +155,7 @@ internal sealed class EntityReader
         : pattern.Length > KeyCharsMax ? $"is longer than {KeyCharsMax} characters"
         : null;
 
-    // With these limits, the keys of all indexes fit into the store's maximum.
+    // These limits keep the keys of all indexes within the store's maximum key length.
     private const int KeyPartsMax = 4;
     private const int KeyCharsMax = 80;
 

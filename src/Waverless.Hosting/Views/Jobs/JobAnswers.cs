@@ -47,7 +47,9 @@ internal sealed class JobAnswers(IJobs jobs)
             )
             : Missing(id);
 
-    /// <summary>Cancels a job. The answer says whether it had not ended.</summary>
+    /// <summary>
+    /// Cancels a job. The response contains <c>cancelled: false</c> if the job had already ended.
+    /// </summary>
     public async ValueTask<ViewAnswer> CancelAsync(string id, CancellationToken ct)
     {
         var isCancelled = await jobs.CancelAsync(id, ct);

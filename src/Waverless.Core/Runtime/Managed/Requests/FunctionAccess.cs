@@ -6,13 +6,13 @@ namespace Waverless.Runtime.Managed;
 
 /// <summary>Requirement for the callers of a function, as in <c>[Authorize]</c>.</summary>
 /// <param name="Policy">Name of the policy. Null for the host's default policy.</param>
-/// <param name="Roles">Roles of which the user needs one, separated by commas.</param>
+/// <param name="Roles">Comma-separated roles. The user needs at least one.</param>
 /// <param name="Schemes">Authentication schemes, separated by commas.</param>
 internal sealed record AccessRule(string? Policy, string? Roles, string? Schemes);
 
 /// <summary>Authorization that HTTP requests to a function need.</summary>
 /// <param name="Rules">Requirements that callers must satisfy.</param>
-/// <param name="AllowsAnonymous">Whether requirements of the host do not apply.</param>
+/// <param name="AllowsAnonymous">Whether the host's requirements are skipped.</param>
 internal sealed record FunctionAccess(ImmutableArray<AccessRule> Rules, bool AllowsAnonymous)
 {
     private const string Namespace = "Microsoft.AspNetCore.Authorization.";

@@ -18,7 +18,7 @@ internal static class RouteSyntax
         names = [];
         if (route.Length == 0)
         {
-            // The path of the app itself.
+            // An empty route is valid and matches the app's base path.
             return null;
         }
 
