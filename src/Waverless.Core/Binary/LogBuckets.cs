@@ -47,7 +47,7 @@ internal static class LogBuckets
         var low = Math.ScaleB(1 + ((bucket - 1) % 4 / 4.0), octave);
         var values = Math.ScaleB(0.25, octave);
 
-        // Below 4, a bucket contains one whole number or none.
+        // For values below 4, a bucket contains at most one integer.
         return values <= 1 ? (float)Math.Floor(low) : (float)(low + ((values - 1) / 2));
     }
 }

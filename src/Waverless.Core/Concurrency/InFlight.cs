@@ -12,7 +12,7 @@ internal sealed class InFlight
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    // Number of users, plus Closed after the resource was closed.
+    // Number of users. The Closed bit is set once the resource is closed.
     private long _state;
 
     /// <summary>Number of current users.</summary>

@@ -59,9 +59,9 @@ internal static class TaskWaitExtensions
 
     private static TaskCompletionSource FirstOf(Task task)
     {
-        // The awaiter continues on the current scheduler. The waiting code runs synchronously if
-        // possible, as with Task.WaitAsync, and therefore before other code that uses the same
-        // token.
+        // The awaiter continues on the current scheduler. As with Task.WaitAsync, the waiting code
+        // resumes synchronously if possible, and so runs before other code that uses the same
+        // cancellation token.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

@@ -15,8 +15,8 @@ public sealed class EntityAttribute(string key) : Attribute
     public string Key { get; } = key;
 
     /// <summary>
-    /// JSON context that contains the type. Null if all properties have simple types, which need no
-    /// context.
+    /// The <c>JsonSerializerContext</c> that contains the entity type. Null if all properties have
+    /// simple types, which need no context.
     /// </summary>
     /// <value>Default: null.</value>
     public Type? Json { get; set; }

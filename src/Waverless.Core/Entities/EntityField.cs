@@ -24,8 +24,8 @@ public abstract class EntityField<T>
 /// filters for queries.
 /// </summary>
 /// <remarks>
-/// Operators accept a field that could be null, because the compiler assumes this for
-/// <c>By.Note</c> after the comparison <c>By.Note == null</c>.
+/// The operators accept a nullable field, because after the comparison <c>By.Note == null</c> the
+/// compiler treats <c>By.Note</c> as possibly null.
 /// </remarks>
 /// <typeparam name="T">Type of the entity.</typeparam>
 /// <typeparam name="TValue">Type of the property.</typeparam>

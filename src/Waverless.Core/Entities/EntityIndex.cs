@@ -31,8 +31,8 @@ public sealed class EntityIndex<T>
     internal ImmutableArray<string> Properties { get; }
 
     /// <summary>
-    /// Name of the index. After a migration, the indexes have other names, because the values of
-    /// their properties can be different.
+    /// Name of the index. If the entity type has a migration, the name includes the version number,
+    /// because a migration can change the indexed values.
     /// </summary>
     internal string Name =>
         field ??=

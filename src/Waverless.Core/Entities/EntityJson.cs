@@ -6,9 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Waverless.Entities;
 
 /// <summary>
-/// Creates the JSON metadata of an entity whose properties have simple types. Used by generated
-/// code, because the source generator of System.Text.Json cannot see it. The JSON has the web
-/// defaults.
+/// Creates the JSON metadata, with the web defaults, of an entity whose properties have simple types.
+/// Used by generated code, which the System.Text.Json source generator cannot process.
 /// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 /// <param name="create">Creates an entity from the values of the properties.</param>
@@ -20,7 +19,7 @@ public sealed class EntityJson<T>(Func<object?[], T> create) : IJsonTypeInfoReso
     private readonly List<JsonParameterInfoValues> _parameters = [];
     private readonly Dictionary<Type, Func<JsonSerializerOptions, JsonTypeInfo>> _types = [];
 
-    /// <summary>Adds a property. Its type must be added too.</summary>
+    /// <summary>Adds a property. The property's type must also be added.</summary>
     /// <typeparam name="TValue">Type of the property.</typeparam>
     /// <param name="name">Name of the property.</param>
     /// <param name="get">Returns the value.</param>

@@ -9,8 +9,8 @@ public readonly record struct EntityKey<T>(KvKey Key)
     where T : class, IEntity<T>
 {
     /// <summary>
-    /// Returns the key of the same entity in another app, which shares it with the app that reads
-    /// it.
+    /// Returns the key of the same entity in another app. That app must share the key with the reading
+    /// app.
     /// </summary>
     /// <param name="app">Name of the app that owns the entity.</param>
     public EntityKey<T> In(string app)

@@ -6,9 +6,9 @@ using Waverless.Entities.Storing;
 namespace Waverless.Entities;
 
 /// <summary>
-/// A query of the entities of one type. Each method returns a new query. An index must serve the
-/// filters and the order. Otherwise, the methods that read throw an exception that names the missing
-/// index.
+/// A query for the entities of one type. Each method returns a new query. Executing the query requires
+/// an index that supports its filters and sort order, and otherwise throws an exception that names the
+/// missing index.
 /// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 public sealed class EntityQuery<T>
@@ -126,9 +126,8 @@ public sealed class EntityQuery<T>
     }
 
     /// <summary>
-    /// Reads all entities in several scans. Outside of atomic functions, entities that change
-    /// meanwhile can appear in their old or new state, or in both if their place in the index
-    /// changes.
+    /// Reads all entities in several scans. Outside of atomic functions, an entity that changes during
+    /// the read can be returned in its old or new state, or twice if its position in the index changes.
     /// </summary>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async IAsyncEnumerable<T> AllAsync()

@@ -60,15 +60,14 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T> => Open(store, ct).AddAsync(entity, lifetime);
 
     /// <summary>
-    /// Changes an entity. No other change can come between reading and writing it. If the entity
-    /// does not exist, nothing is written, and the status is
-    /// <see cref="CommitStatus.ConditionFailed"/>.
+    /// Reads and updates an entity atomically. If the entity does not exist, nothing is written, and
+    /// the status is <see cref="CommitStatus.ConditionFailed"/>.
     /// </summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="store">Store of the app.</param>
     /// <param name="key">Key of the entity, for example <c>Booking.KeyOf(id)</c>.</param>
     /// <param name="change">
-    /// Returns the new state for the current one. Called again if another writer was faster.
+    /// Computes the new entity from the current one. Called again after a concurrent write.
     /// </param>
     /// <param name="lifetime">
     /// Time after which the entity expires, measured in store time from the commit. At least 1 ms.
@@ -107,9 +106,9 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T> => new(Open(store, ct));
 
     /// <summary>
-    /// Adds the existing entities to indexes that were declared later, and converts the entities
-    /// that earlier versions of the program have stored (<see cref="EntityMigration{T}"/>). If the
-    /// method is interrupted, the next call continues. It starts no functions.
+    /// Adds existing entities to newly declared indexes, and converts entities stored by earlier
+    /// versions of the program (<see cref="EntityMigration{T}"/>). An interrupted build resumes at the
+    /// next call. The writes do not trigger functions.
     /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="store">Store of the app.</param>
@@ -125,7 +124,7 @@ public static class EntityStoreExtensions
     )
         where T : class, IEntity<T> => store.BuildIndexesAsync<T>(static _ => { }, ct);
 
-    /// <summary>Does the same, and calls a method after each step.</summary>
+    /// <summary>Builds the indexes of an entity type and invokes a callback after each step.</summary>
     internal static async ValueTask BuildIndexesAsync<T>(
         this IKvStore store,
         Action<IndexBuild<T>> stepped,

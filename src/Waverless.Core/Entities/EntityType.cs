@@ -64,9 +64,9 @@ public sealed class EntityType<T>
     internal ImmutableArray<EntityIndex<T>> Indexes { get; }
 
     /// <summary>
-    /// Names of what is complete if all entities were written by this version of the program: its
-    /// indexes, and the version of the values. Not created by the constructor, because the migration
-    /// may not exist yet.
+    /// Names that the <see cref="IndexState"/> lists when all entities are up to date: one per index
+    /// and, if the type has a migration, one for the entity version. Computed lazily, because the
+    /// migration may not be initialized when the constructor runs.
     /// </summary>
     internal IReadOnlyList<string> Parts =>
         field ??=

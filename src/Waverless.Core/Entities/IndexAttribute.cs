@@ -3,12 +3,12 @@ using System.Collections.Immutable;
 namespace Waverless.Entities;
 
 /// <summary>
-/// Adds an index to an entity. Queries can filter and sort by the properties of an index. On a
-/// property, the index contains this property. On the class, it contains the named properties: all
-/// but the last one are compared for equality, or used to sort.
+/// Adds an index to an entity. Queries can filter and sort by the indexed properties. Apply the
+/// attribute to a property to index that property, or to the class to index several properties. A query
+/// can compare the leading properties for equality, and sort by the properties that follow.
 /// </summary>
 /// <param name="properties">
-/// Names of the properties in the order of the index. Empty on a property.
+/// Names of the properties in index order. Empty if the attribute is applied to a property.
 /// </param>
 [AttributeUsage(
     AttributeTargets.Class | AttributeTargets.Property,

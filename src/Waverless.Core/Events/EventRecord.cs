@@ -55,8 +55,8 @@ public sealed record EventRecord
     public ulong KeyRevision { get; init; }
 
     /// <summary>
-    /// The key of a key event, the encoded occurrence of a timer, or the HTTP request that the
-    /// function of a message reads.
+    /// The key of a key event, the encoded firing of a timer event, or the encoded HTTP request of a
+    /// message whose function reads the request.
     /// </summary>
     public ReadOnlyMemory<byte> Key { get; init; }
 
@@ -161,8 +161,8 @@ public sealed record EventRecord
         && (encoded[FlagsAt] & (byte)EventFlags.WantsOldValue) != 0;
 
     /// <summary>
-    /// Returns the encoded record with the requested value of the key. The value is null if the
-    /// key had none or if the value was too long.
+    /// Returns an encoded record with the key's previous value as its payload. <paramref name="value"/>
+    /// is null if the key had no value or the value was too long.
     /// </summary>
     internal static byte[] WithOldValue(ReadOnlySpan<byte> encoded, byte[]? value)
     {

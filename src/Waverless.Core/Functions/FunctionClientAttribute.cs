@@ -3,8 +3,9 @@ using Waverless.Invocations;
 namespace Waverless.Functions;
 
 /// <summary>
-/// Marks a partial class as a typed client. It receives a method for each function of a class that
-/// HTTP requests or other functions can start, with the function's own parameters and return type.
+/// Marks a partial class as a typed client for a class of functions. The source generator adds a method
+/// for each function that HTTP requests or other functions can call, with the function's own parameters
+/// and return type.
 /// </summary>
 /// <remarks>
 /// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host

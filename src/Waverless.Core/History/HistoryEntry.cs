@@ -67,7 +67,7 @@ internal sealed record HistoryEntry
     public bool IsRedacted { get; init; }
 
     /// <summary>
-    /// Whether values of sensitive fields are missing in the input. It cannot be used again.
+    /// Whether sensitive values were removed from the input. Such an input cannot be replayed.
     /// </summary>
     public bool IsMasked { get; init; }
 

@@ -9,8 +9,8 @@ namespace Waverless.History;
 /// <param name="ticksPerSecond">Frequency of the clock that measures run times.</param>
 internal sealed class HistorySampler(long ticksPerSecond)
 {
-    // These factors balance when 1% of the runs are slower than the threshold: 99 decreases equal
-    // one increase.
+    // One multiplication by Up cancels 99 multiplications by Down, so the threshold settles where 1% of
+    // the runs are slower.
     private const double Down = 0.999;
     private const double Up = 1.104;
 

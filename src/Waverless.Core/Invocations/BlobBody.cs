@@ -15,8 +15,9 @@ namespace Waverless.Invocations;
 internal sealed record BlobBody(string App, KvKey Key, string? FileName)
 {
     /// <summary>
-    /// Header of a result that refers to the blob, so that results have the same format between
-    /// nodes and in the store. It is not sent to clients, and functions cannot set it.
+    /// Name of the result header that holds the blob reference. Using a header keeps the format of
+    /// results the same between nodes and in the store. The header is not sent to clients, and
+    /// functions cannot set it.
     /// </summary>
     public const string Header = "Waverless-Blob";
 

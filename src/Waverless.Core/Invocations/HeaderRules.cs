@@ -16,7 +16,8 @@ internal static class HeaderRules
     ];
 
     /// <summary>
-    /// Returns whether only the server sets a header. It takes the media type from the result.
+    /// Returns whether a header can be set only by the server. The server takes <c>Content-Type</c>
+    /// from the invocation's result.
     /// </summary>
     public static bool IsFraming(string name) =>
         _framing.Contains(name, StringComparer.OrdinalIgnoreCase);

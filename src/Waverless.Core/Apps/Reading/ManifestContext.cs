@@ -22,7 +22,8 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     public List<YamlScalar> Receivers { get; } = [];
 
     /// <summary>
-    /// Functions of this app whose dead letters start others. Checked after all functions were read.
+    /// Functions of this app whose dead letters trigger other functions. The names are checked after
+    /// all functions were read.
     /// </summary>
     public List<YamlScalar> Failing { get; } = [];
 

@@ -22,8 +22,8 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     public bool ValueAtEvent { get; init; }
 
     /// <summary>
-    /// Keys that their owner shares with the function's app. An uninitialized array if the
-    /// function's app owns the keys, which means that all keys are allowed.
+    /// Key patterns that the app owning the keys shares with the function's app. Uninitialized if the
+    /// function's app owns the keys, in which case all keys are allowed.
     /// </summary>
     public ImmutableArray<AppShare> Shares { get; init; }
 

@@ -8,8 +8,8 @@ namespace Waverless.Diagnostics.Runs;
 /// </summary>
 internal sealed class RunTally
 {
-    // These counters only increase and may overflow. The reader stores the values that it has
-    // already read.
+    // The counters only increase and may wrap around. The "taken" fields hold the counter values that
+    // were already consumed.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;
@@ -32,8 +32,8 @@ internal sealed class RunTally
     }
 
     /// <summary>
-    /// Adds the invocations that have ended since the last call in which <paramref name="take"/>
-    /// was true.
+    /// Adds the unconsumed invocation counts to a sum. Marks the counts as consumed if
+    /// <paramref name="take"/> is true.
     /// </summary>
     public void AddTo(RunSum sum, bool take)
     {

@@ -13,7 +13,7 @@ internal static class IndexNumber
     private const byte Zero = (byte)'2';
     private const byte Positive = (byte)'3';
 
-    // Larger than all digits, because of two negative numbers the one with more digits is smaller.
+    // Terminates a negative number. Sorts after all digits, so that -1.25 sorts before -1.2.
     private const byte NegativeEnd = (byte)'~';
 
     private const int ExponentOffset = 50;

@@ -12,13 +12,13 @@ internal static class IndexText
     /// <summary>Maximum length of the encoded text without the hash, in bytes.</summary>
     public const int BytesMax = 100;
 
-    // Precedes characters that are not larger than the escape character itself.
+    // Escape byte, written before every character whose code is less than or equal to this byte.
     private const byte Escape = (byte)'"';
     private const int EscapedOffset = 0x30;
     private const byte CutOff = (byte)'~';
 
-    // UTF-16 sorts U+E000 to U+FFFF after all larger characters, and UTF-8 before them. Therefore,
-    // the largest character precedes them.
+    // U+E000 to U+FFFF sort after supplementary characters in UTF-16, but before them in UTF-8. To get
+    // the UTF-16 order, characters in this range are prefixed with U+10FFFF.
     private const int FirstHigh = 0xE000;
     private const int LastHigh = 0xFFFF;
     private const int Largest = 0x10FFFF;

@@ -40,7 +40,7 @@ internal sealed class KeyBuffer
         Length += written;
     }
 
-    /// <summary>Removes all bytes after a length.</summary>
+    /// <summary>Truncates the buffer to the given length.</summary>
     public void Truncate(int length) => Length = length;
 
     public KvKey ToKey() => new(_bytes.AsMemory(0, Length));

@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Entities.Queries;
 
 /// <summary>
-/// Reads the entries of a query in pages. While the index does not contain all entities, it reads
-/// all of them and computes the index entries.
+/// Reads the index entries of a query in pages. If the index is still incomplete, reads all entities
+/// and computes their index entries instead.
 /// </summary>
 /// <param name="store">Store of the entities.</param>
 /// <param name="plan">Index and range of the query.</param>

@@ -92,7 +92,8 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                     [
                         .. prefix.Written,
                         .. limit.Value.AsSpan(0, limit.Value.Length - 1),
-                        // All entries with the value itself lie between these two keys.
+                        // Index entries equal to the limit sort after the key that ends in End, and
+                        // before the key that ends in End + 1.
                         isAfter ? (byte)(IndexValue.End + 1) : IndexValue.End,
                     ]
             );

@@ -29,7 +29,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         {
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
 
-            // To add an entity, the condition that it is absent is sufficient.
+            // A new entity needs no read, because the commit requires that its key is absent.
             var old =
                 IsNew ? Describe(null, null)
                 : store.Recall(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known
@@ -143,8 +143,8 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         new(T.Entity, revision, entity is null ? [] : T.Entity.IndexKeysOf(entity, key));
 
     /// <summary>
-    /// Writes the record of the indexes if there is none, or if it contains indexes that this
-    /// program does not update.
+    /// Writes the <see cref="IndexState"/> record. Called if the record is missing or lists indexes
+    /// that this program does not maintain.
     /// </summary>
     private async ValueTask CompleteStateAsync(IndexState state)
     {

@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Access to entities from host code. Keeps the states of indexes and of recently written entities,
-/// so that most commits need no reads before them.
+/// Provides host code with access to entities. Caches the index states and recently written entities,
+/// so that most commits need no preceding read.
 /// </summary>
 internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IEntityStore
 {

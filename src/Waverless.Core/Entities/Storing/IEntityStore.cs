@@ -12,8 +12,8 @@ internal interface IEntityStore
     ValueTask<CommitResult> CommitAsync(KvBatch batch);
 
     /// <summary>
-    /// Returns the state of a type's indexes for a commit that requires it. The state can be
-    /// outdated, and the commit then fails.
+    /// Returns the index state of an entity type, for use as a commit condition. If the returned state
+    /// is outdated, the commit fails.
     /// </summary>
     ValueTask<IndexState> ExpectStateAsync(KvKey key) => IndexState.ReadAsync(this, key);
 
@@ -27,13 +27,13 @@ internal interface IEntityStore
     ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) => CommitAsync(batch);
 
     /// <summary>
-    /// Returns the last known state of an entity. It can be outdated, and a commit that requires it
-    /// then fails. Null if the entity must be read.
+    /// Returns the cached state of an entity, or null if the entity must be read. If the cached state
+    /// is outdated, a commit that has it as a condition fails.
     /// </summary>
     StoredEntity? Recall(KvKey key) => null;
 
     /// <summary>
-    /// Called after the commit of an entity. Null if its state is no longer known.
+    /// Caches the state of an entity after a commit. A null state removes the entity from the cache.
     /// </summary>
     void Remember(KvKey key, StoredEntity? entity)
     {

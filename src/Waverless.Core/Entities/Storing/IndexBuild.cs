@@ -3,10 +3,9 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Adds the existing entities to new indexes, and converts those of earlier versions of the program,
-/// while functions and host code change them. Each step is one commit that also stores the progress,
-/// so another node or a later start can continue. First, entries that earlier versions of the program
-/// left behind are deleted.
+/// Adds existing entities to new indexes and migrates entities of earlier versions, concurrently with
+/// other writes. Stale index entries of earlier program versions are deleted first. Each step is one
+/// commit that also stores the progress, so the build can resume on another node or after a restart.
 /// </summary>
 /// <param name="store">Store of the entities.</param>
 internal sealed class IndexBuild<T>(IEntityStore store)
@@ -16,7 +15,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     private const int DeletionsPerCommit = 1_000;
     private const int BytesPerCommit = 4 * 1024 * 1024;
 
-    // First byte of the stored progress. The key of the next entity follows.
+    // The stored progress is one of these phase bytes, followed by the key of the next entity.
     private const byte Deleting = (byte)'-';
     private const byte Adding = (byte)'+';
 
@@ -72,7 +71,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
             await AddAsync(missing, next);
         }
 
-        // The entities keep their meaning, so their functions do not have to run.
+        // An index build does not change the meaning of the entities, so it triggers no functions.
         var result = await store.CommitQuietlyAsync(_batch);
         if (result.IsCommitted)
         {

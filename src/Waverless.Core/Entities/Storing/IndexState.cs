@@ -4,10 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// The indexes that contain all entities of a type, and those that are being built. Each commit that
-/// changes an entity has the revision of this record as a condition. Therefore, a program that does
-/// not know an index can remove it from the record before it changes entities without updating the
-/// index.
+/// Stored record that lists the complete indexes of an entity type and those being built. Every commit
+/// that changes an entity is conditional on the record's revision. A program that does not declare a
+/// listed index can therefore remove the index from the record before writes make the index stale.
 /// </summary>
 /// <param name="Revision">Revision of the record. Null if it does not exist.</param>
 /// <param name="Names">Names of the indexes. Those that are being built begin with <c>?</c>.</param>
@@ -15,7 +14,7 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
 {
     private const char Building = '?';
 
-    // Type for which the names were last checked. The record is kept for many commits.
+    // Entity type that last passed IsKnownTo. Cached because this object is reused for many commits.
     private object? _knownTo;
 
     public static async ValueTask<IndexState> ReadAsync(IEntityStore store, KvKey key) =>
@@ -37,11 +36,13 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     /// <summary>Returns whether an index contains all entities.</summary>
     public bool Contains(string index) => Names.Contains(index);
 
-    /// <summary>Returns the names that a program with the given indexes may keep.</summary>
+    /// <summary>Returns the names in this record that refer to one of the given indexes.</summary>
     public IEnumerable<string> KnownTo(IEnumerable<string> indexes) =>
         Names.IntersectBy(indexes, name => name.TrimStart(Building));
 
-    /// <summary>Returns whether the record exists and a program with the type may keep it.</summary>
+    /// <summary>
+    /// Returns whether the record exists and lists only indexes that the entity type declares.
+    /// </summary>
     public bool IsKnownTo<T>()
         where T : class, IEntity<T>
     {

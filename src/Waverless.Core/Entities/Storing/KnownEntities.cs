@@ -4,12 +4,14 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// What the last commits of a store have written. Other programs can have changed it since, which a
-/// condition of the next commit detects. Thread-safe.
+/// Caches the entities that a store has recently written. If another program has changed an entity
+/// since then, a condition of the next commit detects the change. Thread-safe.
 /// </summary>
 internal sealed class KnownEntities
 {
-    /// <summary>Maximum number of entities. One more entity replaces all of them.</summary>
+    /// <summary>
+    /// Maximum number of cached entities. The cache is cleared when the limit is exceeded.
+    /// </summary>
     public const int EntitiesMax = 4_096;
 
     private readonly ConcurrentDictionary<KvKey, StoredEntity> _entities = new();
@@ -24,7 +26,7 @@ internal sealed class KnownEntities
     /// <summary>Returns the last written state of an entity. Null if it is not known.</summary>
     public StoredEntity? Find(KvKey key) => _entities.GetValueOrDefault(key);
 
-    /// <summary>Keeps the state of an entity. Null removes it.</summary>
+    /// <summary>Caches the state of an entity. A null state removes the entity from the cache.</summary>
     public void Keep(KvKey key, StoredEntity? entity)
     {
         if (entity is null)

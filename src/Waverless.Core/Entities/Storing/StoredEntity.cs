@@ -2,7 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
 
-/// <summary>What a change must know about the stored entity that it replaces.</summary>
+/// <summary>Type, revision and index keys of a stored entity, needed to replace the entity.</summary>
 /// <param name="Type">
 /// The <see cref="EntityType{T}"/>. Other types with the same keys can have other indexes.
 /// </param>

@@ -220,7 +220,7 @@ internal sealed class DeadLetterKeeper : IDisposable
 
     private void Arm()
     {
-        // A timer that is already running needs no change, because new dead letters expire last.
+        // A running timer need not be reset, because new dead letters expire after the existing ones.
         if (_parts.Tasks.IsStopping || Interlocked.Exchange(ref _isArmed, 1) != 0)
         {
             return;

@@ -5,7 +5,7 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>An event that has failed permanently, for the function that handles the failure.</summary>
+/// <summary>Describes a permanently failed event to the function that handles its dead letter.</summary>
 public sealed record FailedEvent
 {
     /// <summary>The function that failed.</summary>
@@ -24,7 +24,8 @@ public sealed record FailedEvent
     public ReadOnlyMemory<byte> Payload { get; init; }
 
     /// <summary>
-    /// Whether the payload is missing because it has more than 256 KiB. Read it from the dead letter.
+    /// Whether the payload was omitted because it exceeds 256 KiB. The dead letter contains the full
+    /// payload.
     /// </summary>
     public bool IsPayloadOmitted { get; init; }
 
@@ -43,7 +44,7 @@ public sealed record FailedEvent
     /// <summary>Payload as UTF-8 text.</summary>
     public string Text => Encoding.UTF8.GetString(Payload.Span);
 
-    /// <summary>Reads the payload of a function that handles failures.</summary>
+    /// <summary>Parses the JSON payload that a dead-letter handler receives.</summary>
     /// <exception cref="JsonException">The JSON does not describe a dead letter.</exception>
     internal static FailedEvent Parse(ReadOnlyMemory<byte> payload)
     {

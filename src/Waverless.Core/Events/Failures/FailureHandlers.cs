@@ -4,14 +4,13 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Starts the functions that handle the failures of others, in the commit that creates the dead
-/// letter.
+/// Enqueues messages for dead-letter handler functions in the commit that creates the dead letter.
 /// </summary>
 internal static class FailureHandlers
 {
     /// <summary>
-    /// Marks the messages for these functions. If one of them fails permanently, its dead letter starts no
-    /// other function, so that failures never multiply.
+    /// Marks messages for dead-letter handlers. If such a message becomes a dead letter itself, no
+    /// handler is started for it, which prevents endless chains of failures.
     /// </summary>
     private static ReadOnlySpan<byte> Tag => "dead letter"u8;
 

@@ -5,8 +5,8 @@ using Waverless.Invocations;
 namespace Waverless.Events;
 
 /// <summary>
-/// Payload of the functions that run after another one has failed permanently: the dead letter as JSON, with
-/// the same members as in the management API.
+/// Payload of dead-letter handler functions: the dead letter as JSON, with the same members as in the
+/// management API.
 /// </summary>
 internal static class FailureMessage
 {

@@ -1,9 +1,9 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains the events of a lane that wait for a due time, or that run after such a wait. Until
-/// their records are deleted, reads from disk can return these events again. This class detects the
-/// duplicates. Not thread-safe: callers hold the lock of the lane.
+/// Tracks the events of a lane that are waiting for their due time or running after it. Detects
+/// duplicates, because disk reads can return these events again until their records are deleted. Not
+/// thread-safe: callers hold the lock of the lane.
 /// </summary>
 internal sealed class PostponedEvents(int countMax, int bytesMax)
 {

@@ -41,7 +41,7 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
             return null;
         }
 
-        // Computed as a number, because a TimeSpan could overflow.
+        // Computed as a double, because a TimeSpan could overflow.
         var doublings = Math.Pow(2, Math.Min(failedAttempts - 1, 30));
         var ceilingMs = Math.Min(
             (rule.First ?? first).TotalMilliseconds * doublings,

@@ -60,8 +60,8 @@ internal sealed class DueQueue : IDisposable
         List<(FunctionLane Lane, PendingEvent Pending)> due = [];
         lock (_lock)
         {
-            // The timer measures elapsed time, so an earlier clock time means that the clock was
-            // set back.
+            // The timer measures elapsed time. If the wall clock shows an earlier time than expected,
+            // the clock was set back.
             var nowMs = Follow(Math.Max(_seenMs, _firesMs));
             (_timerDueMs, _firesMs) = (long.MaxValue, long.MinValue);
             while (_waiting.TryPeek(out var item, out var dueMs) && dueMs <= nowMs)

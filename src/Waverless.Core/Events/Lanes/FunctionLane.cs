@@ -7,8 +7,8 @@ namespace Waverless.Events;
 
 /// <summary>
 /// The events of one function in one partition. Events with the same ordering key run in order, and
-/// other events run in parallel. The lane starts as many drains as it has events to run. Each drain
-/// of the <see cref="LaneDispatcher"/> takes events until there are none.
+/// other events run in parallel. The lane starts one processing loop (a drain) per runnable event on
+/// the <see cref="LaneDispatcher"/>, up to a limit. A drain takes events until none is left.
 /// </summary>
 internal sealed class FunctionLane : IDisposable
 {
@@ -16,13 +16,14 @@ internal sealed class FunctionLane : IDisposable
     private const int DrainsMax = 32;
 
     /// <summary>
-    /// Maximum number of checks for an event by a drain that was started early (about 0.1 ms).
+    /// Maximum number of times that a drain polls for an event whose commit is still being written. The
+    /// polls take about 0.1 ms in total.
     /// </summary>
     private const int LookOutsMax = 100;
 
     /// <summary>
-    /// Idle time after which a drain is started early, while the commit of its event is still being
-    /// written. After a shorter time, the threads are still awake.
+    /// Minimum idle time of the lane for a drain to start while the commit of its event is still being
+    /// written. After a shorter idle time, the threads are still awake and need no head start.
     /// </summary>
     private static readonly TimeSpan AsleepAfter = TimeSpan.FromMilliseconds(0.5);
 
@@ -204,7 +205,7 @@ internal sealed class FunctionLane : IDisposable
         return _reader.ReadAsync(ct);
     }
 
-    /// <summary>Stops the timers for delayed messages and for windows.</summary>
+    /// <summary>Stops the timers for delayed messages and batch windows.</summary>
     public void Dispose()
     {
         _delays.Dispose();
@@ -215,8 +216,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Takes the next event or window for a drain. Returns false if there is none. The drain then
-    /// counts as ended.
+    /// Takes the next event or batch of events for a drain. Returns false and ends the drain if there
+    /// is none.
     /// </summary>
     public bool TryTake(
         [NotNullWhen(true)] out PendingEvent? pending,
@@ -318,7 +319,7 @@ internal sealed class FunctionLane : IDisposable
         Go(wake, read);
     }
 
-    /// <summary>Passes the ordering keys of a window that has ended to the next events.</summary>
+    /// <summary>Passes the ordering keys of a finished batch to the next events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
         bool wake;
@@ -334,8 +335,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Puts events with the same ordering key from a window back into the queue, so that they run
-    /// again in order. The ordering key remains held.
+    /// Puts events of a batch that share an ordering key back into the queue, so that they run again in
+    /// order. The ordering key remains held.
     /// </summary>
     /// <param name="first">
     /// Event that holds the ordering key and runs next. Null if another event holds the key.

@@ -238,14 +238,13 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>
-    /// Adds further events to the window of an event that was taken: the next events of its
-    /// ordering key and events of other keys. Events that failed before are not added, because they
-    /// run alone.
+    /// Fills the batch of an event that was taken with the next events of its ordering key and events
+    /// of other keys. Events that failed before are not added, because they run alone.
     /// </summary>
     public void FillWindow(List<PendingEvent> window, int eventsMax, bool onlyHeld)
     {
-        // Ordering keys of the window. Created only when an event has a held key, because that key
-        // may be held by this window.
+        // Ordering keys of the events in this batch. Created lazily, when a candidate's key is already
+        // held, to check whether this batch is the holder.
         HashSet<KvKey>? keys = null;
         TakeBehind(window, window[0], eventsMax);
         while (window.Count < eventsMax)
@@ -325,11 +324,11 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         }
     }
 
-    /// <summary>Passes on the ordering keys of a window after all its events have ended.</summary>
+    /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // Release in reverse order, because the first event of an ordering key must release the key
-        // last.
+        // Iterate in reverse: the first event of each ordering key releases the key, and must do so
+        // after the later events of that key have been handled.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

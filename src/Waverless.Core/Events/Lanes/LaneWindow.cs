@@ -68,8 +68,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
     public void Close() => (_isOver, _isWaiting) = (queue.ReadyCount > 0, false);
 
     /// <summary>
-    /// Returns the events that run in one window with the given event. Null if the event runs
-    /// alone.
+    /// Returns the batch of events that starts with the given event. Null if the event runs alone.
     /// </summary>
     public List<PendingEvent>? Fill(PendingEvent first, bool onlyHeld)
     {

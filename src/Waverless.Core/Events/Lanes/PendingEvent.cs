@@ -54,8 +54,7 @@ internal sealed class PendingEvent
     public KvKey OrderingKey { get; }
 
     /// <summary>
-    /// Whether the event must not share a window, because the event or its window has failed
-    /// before.
+    /// Whether the event must run outside a batch, because the event or its batch has failed before.
     /// </summary>
     public bool RunsAlone { get; set; }
 
@@ -75,14 +74,12 @@ internal sealed class PendingEvent
     /// <summary>Whether the event holds its ordering key and can run at once.</summary>
     public bool HoldsKey { get; set; }
 
-    /// <summary>
-    /// Whether the event follows another event with the same ordering key in its window.
-    /// </summary>
+    /// <summary>Whether the event follows another event with the same ordering key in its batch.</summary>
     public bool IsBehind { get; set; }
 
     /// <summary>
-    /// Returns whether another event can run in a window that starts with this event. Both events
-    /// must be in the same cascade, so that a caller never waits for events of another cascade.
+    /// Returns whether another event can join a batch that starts with this event. Both events must be
+    /// in the same cascade, so that a caller never waits for events of another cascade.
     /// </summary>
     public bool SharesWindow(PendingEvent other) =>
         !RunsAlone

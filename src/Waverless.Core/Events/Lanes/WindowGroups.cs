@@ -1,7 +1,7 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Groups the events of a window by ordering key. An event without a key forms its own group.
+/// Groups the events of a batch by ordering key. An event without a key forms its own group.
 /// </summary>
 internal static class WindowGroups
 {

@@ -109,8 +109,8 @@ internal sealed class CompletionBuffer(
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        // The cursors do not skip the completions in this commit, because the commit can still
-        // fail.
+        // The read cursors do not advance past the events completed in this commit, because the commit
+        // can still fail.
         foreach (var lane in cursors)
         {
             lane.AddCursors(commit);

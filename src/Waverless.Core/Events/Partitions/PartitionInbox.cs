@@ -160,9 +160,9 @@ internal sealed class PartitionInbox : IDisposable
         {
             try
             {
-                // Another commit may have taken the completions in the meantime. The loop then
-                // checks the count again, because code that adds a completion during this flush
-                // starts no flush of its own.
+                // Another commit may have taken the completions in the meantime. The loop must still
+                // recheck the count, because completions added during this flush do not start another
+                // flush.
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {

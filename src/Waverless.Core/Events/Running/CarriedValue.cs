@@ -16,10 +16,9 @@ namespace Waverless.Events;
 internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> value)
 {
     /// <summary>
-    /// Maximum size of a value that is sent with an event to another node. At 1 GB/s, sending this
-    /// many bytes takes as long as the round trip that it saves, so an unread value costs no more
-    /// than that. An owner runs at most 32 events per function and partition on other nodes at
-    /// once.
+    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, sending
+    /// this many bytes takes about one round trip, so an unread value wastes at most that time. An
+    /// owner runs at most 32 events per function and partition on other nodes at once.
     /// </summary>
     public const int BytesMax = 256 * 1024;
 

@@ -31,7 +31,7 @@ internal sealed record EventParts
     /// <summary>Counts the lanes that are running events. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
 
-    /// <summary>Receives the events that were committed. Null if there is none.</summary>
+    /// <summary>Observer that is notified of committed events. Null if there is none.</summary>
     public IInvocationObserver? Observer { get; init; }
 
     /// <summary>Starts the lanes that have events to run.</summary>

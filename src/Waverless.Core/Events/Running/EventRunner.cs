@@ -8,9 +8,7 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>
-/// Runs events, one by one or in windows, on the scheduler or on the calling guest thread.
-/// </summary>
+/// <summary>Runs events, singly or in batches, on the scheduler or on the calling guest thread.</summary>
 /// <param name="parts">Shared dependencies.</param>
 /// <param name="functions">Runs the functions.</param>
 /// <param name="settlement">Handles the outcomes.</param>
@@ -64,7 +62,7 @@ internal sealed class EventRunner(
         Announce(lane, pending, function);
     }
 
-    /// <summary>Runs a window of events as one invocation.</summary>
+    /// <summary>Runs a batch of events as one invocation.</summary>
     public async ValueTask RunWindowAsync(
         FunctionLane lane,
         List<PendingEvent> events,
@@ -85,7 +83,7 @@ internal sealed class EventRunner(
 
         if (placer?.MayNotRunHere(function) == true)
         {
-            // A window cannot run on another node, so each of its events is sent separately.
+            // A batch cannot run on another node, so each of its events is sent separately.
             function.App.Leave();
             if (events is [var only])
             {
@@ -124,7 +122,8 @@ internal sealed class EventRunner(
     }
 
     /// <summary>
-    /// Resumes the callers that wait for a job or a workflow. A window with a job has no other event.
+    /// Notifies the callers that wait for an event's job or workflow. A job never shares a batch with
+    /// other events.
     /// </summary>
     private void Announce(FunctionLane lane, PendingEvent pending, DeployedFunction function)
     {
@@ -140,8 +139,8 @@ internal sealed class EventRunner(
     }
 
     /// <summary>
-    /// Runs an event or window when the function's concurrency limit allows it. Returns null if the
-    /// function's queue is full.
+    /// Runs an event or a batch of events when the function's concurrency limit allows it. Returns null
+    /// if the function's queue is full.
     /// </summary>
     private ValueTask<FunctionOutcome?> RunAdmittedAsync(
         DeployedFunction function,
@@ -272,7 +271,8 @@ internal sealed class EventRunner(
             await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Ends);
             if (lane.Inbox.Ownership.IsOver)
             {
-                // The partition was loaded again, and may contain other commits now.
+                // Ownership of the partition ended during the wait, so the event's commit may have been
+                // lost.
                 throw new OperationCanceledException();
             }
         }

@@ -66,9 +66,9 @@ internal sealed partial class EventSettlement(
     }
 
     /// <summary>
-    /// Processes the outcome of a window. If the invocation completed, each event has its own
-    /// outcome. If the invocation failed, each event runs again alone, and the failure does not
-    /// count as an attempt.
+    /// Processes the outcome of a batch of events. If the invocation completed, each event has its own
+    /// outcome. If the invocation failed, each event runs again alone, and the failure does not count
+    /// as an attempt.
     /// </summary>
     public async ValueTask SettleWindowAsync(
         FunctionLane lane,
@@ -127,7 +127,7 @@ internal sealed partial class EventSettlement(
     }
 
     /// <summary>
-    /// Runs the events of a window again, each one alone. The window does not count as an attempt.
+    /// Runs the events of a batch again, one at a time. The batch run does not count as an attempt.
     /// </summary>
     public static void RunSingly(FunctionLane lane, List<PendingEvent> events)
     {

@@ -27,8 +27,7 @@ internal sealed class PastValueView(KeyHistory past) : INodeView
             return refused;
         }
 
-        // A time may be in the future, because clocks differ. A revision that does not exist is an
-        // error.
+        // A future time is accepted, because clocks differ. A future revision is rejected.
         var last = await past.LastAsync(about.Partition, ct);
         if (about.UpTo > last && about.UpTo != long.MaxValue)
         {

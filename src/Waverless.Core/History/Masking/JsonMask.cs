@@ -33,7 +33,7 @@ internal static class JsonMask
                 {
                     if (reader.CurrentDepth == 0 && reader.TokenType > JsonTokenType.EndArray)
                     {
-                        // A single value without a name could be a sensitive one.
+                        // A top-level scalar has no property name to check, so it may be sensitive.
                         return default;
                     }
 

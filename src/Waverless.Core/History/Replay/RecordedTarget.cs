@@ -45,16 +45,16 @@ internal static class RecordedTarget
         call.Event is { } record ? IncomingRequest.Of(record) : null;
 
     /// <summary>
-    /// Returns whether a function that reads the whole request has no query string in addition to
-    /// its payload.
+    /// Returns whether the query string of a request needs no separate record, because the query string
+    /// is empty or is itself the payload.
     /// </summary>
     private static bool IsPayload(InvocationRequest? request) =>
         request?.HttpHead is { IsQueryOnly: false } head
         && (head.Query.Length == 0 || WebPayload.HasNoBody(request));
 
     /// <summary>
-    /// Returns the query string, followed by the values of the route, which a replay reads from the
-    /// query string. Null if there are neither.
+    /// Returns the query string with the route values appended, because a replay reads route values
+    /// from the query string. Null if the call has no query string and no route values.
     /// </summary>
     private static string? QueryOf(Invocation call)
     {

@@ -7,8 +7,7 @@ namespace Waverless.Invocations;
 /// An invocation that waits because the called function has reached its concurrency limit.
 /// </summary>
 /// <param name="waiter">
-/// The waiting invocation. If it runs on another node, the invocation on this node that waits for
-/// it.
+/// The waiting invocation or, if that invocation is remote, its nearest caller on this node.
 /// </param>
 /// <param name="caller">Function that waits.</param>
 /// <param name="bound">Cancellation source that can end the wait.</param>

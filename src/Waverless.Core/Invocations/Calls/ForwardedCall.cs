@@ -12,8 +12,9 @@ internal readonly record struct ForwardedCall(
 )
 {
     /// <summary>
-    /// Returns the result of a later attempt. If that attempt was refused, this says nothing about the
-    /// earlier one, so the caller must not believe that the call had no effects.
+    /// Returns the result to report after a later attempt. If the later attempt was refused and an
+    /// earlier one may have had effects, returns <see cref="Doubt"/>, because a refusal would imply
+    /// that the call had no effects.
     /// </summary>
     public InvocationResult Or(InvocationResult later) =>
         Doubt is { } doubt && IsRefusal(later.Status) ? doubt : later;

@@ -21,7 +21,7 @@ internal sealed partial class FunctionInvoker
         var result = await Admit(function, request, ct);
         for (var moves = 0; result.HasMoved && moves < MovesMax; moves++)
         {
-            // A stopping node still forwards the call.
+            // Enter as a nested call, so that the call is forwarded even while this node is stopping.
             if (Enter(request.Function, null, isNested: true, out var found) is not null)
             {
                 return result;

@@ -66,7 +66,9 @@ internal sealed partial class FunctionInvoker
         );
     }
 
-    /// <summary>Runs a nested call on this node, and leaves the function's app afterwards.</summary>
+    /// <summary>
+    /// Runs a nested call on this node, then releases the reference to the function's app version.
+    /// </summary>
     private async ValueTask<InvocationResult> CallHereAsync(
         Caller caller,
         DeployedFunction function,

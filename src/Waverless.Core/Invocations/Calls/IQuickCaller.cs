@@ -1,8 +1,8 @@
 namespace Waverless.Invocations;
 
 /// <summary>
-/// A caller whose cancellation is observed only if the call takes longer than usual, because
-/// observing it costs more than a short function.
+/// A caller whose cancellation is monitored only once a call takes longer than usual, because
+/// monitoring costs more than running a short function.
 /// </summary>
 internal interface IQuickCaller
 {

@@ -5,18 +5,18 @@ using Waverless.Events;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Input of functions that read other parts of a request in addition to the payload. Calls without
-/// a response store all of them in the payload of the message: the route values, headers and user
-/// as JSON, a line feed, the query string, a line feed, and the body. The JSON and the query string
-/// never contain a line feed.
+/// Encodes and decodes the input of functions that read more of a request than its body. A detached
+/// call stores all parts in its message payload: the route values, headers and user as JSON, a line
+/// feed, the query string, a line feed, and the body. The JSON and the query string never contain a
+/// line feed.
 /// </summary>
 internal static class RequestInput
 {
     private const byte Separator = (byte)'\n';
 
     /// <summary>
-    /// Media type of payloads that contain the arguments of a typed client in the same format. Only
-    /// calls by host code and functions can have it.
+    /// Media type of payloads that contain a typed client's arguments, encoded like the message of a
+    /// detached call. Only host code and functions can use this media type.
     /// </summary>
     private const string ArgumentsType = "application/vnd.waverless.arguments";
 
@@ -46,7 +46,9 @@ internal static class RequestInput
         return Payload.From(all, ArgumentsType);
     }
 
-    /// <summary>Returns the payload of the message for a call without a response.</summary>
+    /// <summary>
+    /// Returns the message payload for a call whose caller does not wait for the response.
+    /// </summary>
     public static byte[] ToMessage(InvocationRequest request, byte[] body)
     {
         byte[] rest = request.HttpHead is { IsQueryOnly: true } head
@@ -90,11 +92,11 @@ internal static class RequestInput
         }
 
         var stored = RequestValuesJson.Read(call.Payload.Bytes.Slice(0, end));
-        // A calling function must not be able to name another user.
+        // Drop the user, so that a calling function cannot impersonate one.
         return HasArguments(call) ? stored with { User = null } : stored;
     }
 
-    /// <summary>Returns the payload of an invocation without the other parts.</summary>
+    /// <summary>Returns the payload of an invocation without the request values and query string.</summary>
     public static Payload PayloadOf(Invocation call)
     {
         var hasArguments = HasArguments(call);
@@ -111,7 +113,7 @@ internal static class RequestInput
         return Payload.From(body, hasArguments ? null : call.Payload.ContentType);
     }
 
-    /// <summary>Returns the payload of a message without the other parts.</summary>
+    /// <summary>Returns the payload of a message without the request values and query string.</summary>
     public static ReadOnlyMemory<byte> PayloadOf(EventRecord message)
     {
         var payload = message.Payload;

@@ -21,7 +21,8 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     internal ClaimsPrincipal? User { get; init; }
 
     /// <summary>
-    /// Returns a caller with a user. The authorization of the functions is not checked.
+    /// Returns a caller that calls functions on behalf of a user. The authorization rules of the
+    /// functions are not checked.
     /// </summary>
     /// <param name="user">User that the called functions receive.</param>
     /// <exception cref="InvalidOperationException">A function is the caller.</exception>

@@ -1,6 +1,6 @@
 namespace Waverless.Invocations;
 
-/// <summary>A failure that a test has planned for an invocation.</summary>
+/// <summary>A fault that a test injects into an invocation.</summary>
 internal enum InvocationFault
 {
     /// <summary>The invocation runs normally.</summary>
@@ -20,10 +20,10 @@ internal enum InvocationFault
     CrashAfterCommit,
 }
 
-/// <summary>Runs invocations with a planned failure.</summary>
+/// <summary>Runs invocations with an injected fault.</summary>
 internal static class FaultyRun
 {
-    /// <summary>Runs a function, and replaces its result according to the failure.</summary>
+    /// <summary>Runs a function and replaces its result according to the injected fault.</summary>
     public static async ValueTask<InvocationResult> RunAsync(
         InvocationFault fault,
         Invocation call,

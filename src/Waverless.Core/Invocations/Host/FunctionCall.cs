@@ -26,8 +26,8 @@ internal readonly record struct FunctionCall(
 )
 {
     /// <summary>
-    /// Whether the function may use commits that are not durable yet. Effects outside of its
-    /// partition must wait until they are.
+    /// Whether the function may read commits that are not durable yet. Effects outside the function's
+    /// partition must wait until these commits are durable.
     /// </summary>
     public bool RunsEarly => Lane is not null && Invocation.App?.Loaded.Traits.IsContained == true;
 }

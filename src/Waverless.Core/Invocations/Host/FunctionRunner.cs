@@ -20,7 +20,8 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class FunctionRunner
 {
-    // Hosts are reused, except those of delegates, which may keep a reference after the call.
+    // Invocation hosts are reused, except for delegate functions, which may keep a reference to their
+    // host after the call.
     [ThreadStatic]
     private static InvocationHost? t_idle;
 
@@ -325,8 +326,8 @@ internal sealed class FunctionRunner
     }
 
     /// <summary>
-    /// Completes a run and repeats it after a conflict. Both are in one method, because another
-    /// asynchronous method would cost as much time as a fast function.
+    /// Completes a run and repeats it after a conflict. One method does both, because the overhead of a
+    /// second async method would equal the run time of a fast function.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<FunctionOutcome> EndLaterAsync(

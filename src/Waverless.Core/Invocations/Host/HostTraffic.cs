@@ -6,7 +6,7 @@ namespace Waverless.Invocations;
 internal struct HostTraffic
 {
     /// <summary>
-    /// Number of reads and commits that would need a network call on another node.
+    /// Number of reads and commits that would need a network call if the function ran on another node.
     /// </summary>
     public int RoundTrips { get; private set; }
 

@@ -3,18 +3,16 @@ using Waverless.Events;
 
 namespace Waverless.Invocations;
 
-/// <summary>Receives what happens on a node that runs in a test. Thread-safe.</summary>
+/// <summary>Observes the invocations and events of a node under test. Thread-safe.</summary>
 internal interface IInvocationObserver
 {
-    /// <summary>Returns the failure that is planned for an invocation.</summary>
+    /// <summary>Returns the fault to inject into an invocation.</summary>
     InvocationFault FaultOf(Invocation call) => InvocationFault.None;
 
-    /// <summary>Called when an invocation has started, also after a conflict.</summary>
+    /// <summary>Called when an invocation has started, including each rerun after a conflict.</summary>
     void Began(Invocation call);
 
-    /// <summary>
-    /// Called when an invocation has ended, also if its commit had a conflict and it runs again.
-    /// </summary>
+    /// <summary>Called when an invocation has ended, including a run whose commit had a conflict.</summary>
     void Ended(in InvocationEnd end);
 
     /// <summary>

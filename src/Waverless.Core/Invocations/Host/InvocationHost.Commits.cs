@@ -24,7 +24,7 @@ internal sealed partial class InvocationHost
             : CommitNow(function, batch, reachesOther, ct);
     }
 
-    /// <summary>Commits a batch after all commits that the function can have read.</summary>
+    /// <summary>Commits a batch once all commits that the function may have read are durable.</summary>
     private async ValueTask<CommitResult> CommitConfirmedAsync(
         DeployedFunction function,
         KvBatch batch,
@@ -102,7 +102,7 @@ internal sealed partial class InvocationHost
         CancellationToken ct
     )
     {
-        // The function can change its batch while the commit is still being written.
+        // Copy the commit, because the function can modify its batch while the commit is being written.
         var early = new EarlyResult();
         var copy = new Commit { Early = early, Ownership = _call.Lane!.Inbox.Ownership };
         copy.Append(commit);
@@ -205,8 +205,8 @@ internal sealed partial class InvocationHost
         new() { IncludesUnconfirmed = _isEarly && partition == Call.Home };
 
     /// <summary>
-    /// Waits until all commits that the function can have read are durable. Must be called before
-    /// the function has an effect outside of its partition.
+    /// Waits until all commits that the function may have read are durable. Must be called before the
+    /// function has an effect outside of its partition.
     /// </summary>
     private async ValueTask ConfirmAsync(CancellationToken ct)
     {
@@ -226,8 +226,8 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns whether a batch of a function without a transaction can change other partitions than
-    /// that of its event.
+    /// Returns whether a batch written outside a transaction can affect a partition other than the
+    /// event's partition.
     /// </summary>
     private static bool MayLeaveHome(DeployedFunction function, KvBatch batch, bool reachesOther) =>
         reachesOther || batch.Messages is { Count: > 0 } || function.App.Manifest.Partitions > 1;

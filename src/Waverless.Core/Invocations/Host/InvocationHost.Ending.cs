@@ -166,7 +166,8 @@ internal sealed partial class InvocationHost
             );
 
     /// <summary>
-    /// Adds records of the platform to the commit: removed calls, the response and released locks.
+    /// Adds the platform's own changes to the commit: the job status, the deletion of recorded calls,
+    /// the stored response and the lock releases.
     /// </summary>
     private void Append(Commit commit, in InvocationResult result)
     {
