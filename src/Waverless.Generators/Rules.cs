@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Waverless.Generators;
 
-/// <summary>Diagnostics of the generator. They are documented in docs/delegates.md.</summary>
+/// <summary>Diagnostics of the generators and the analyzer, documented in docs/delegates.md.</summary>
 internal static class Rules
 {
     public static readonly DiagnosticDescriptor BadClass = Error(
@@ -131,6 +131,42 @@ internal static class Rules
         "WVL021",
         "The class cannot be a client",
         "The class '{0}' cannot be a client for functions: {1}"
+    );
+
+    public static readonly DiagnosticDescriptor WorkflowClock = Warning(
+        "WVL022",
+        "Workflow code reads the clock",
+        "'{0}' returns another time whenever the workflow continues; use '{1}.Now'"
+    );
+
+    public static readonly DiagnosticDescriptor WorkflowRandom = Warning(
+        "WVL023",
+        "Workflow code creates a random value",
+        "'{0}' gives another value whenever the workflow continues; {1}"
+    );
+
+    public static readonly DiagnosticDescriptor WorkflowThread = Warning(
+        "WVL024",
+        "Workflow code uses a timer or another thread",
+        "'{0}' uses a timer or a thread that the workflow does not record; {1}"
+    );
+
+    public static readonly DiagnosticDescriptor WorkflowBlocks = Warning(
+        "WVL025",
+        "Workflow code blocks on a step",
+        "'{0}' blocks the workflow, so the step that it waits for can never end; use '{1}'"
+    );
+
+    public static readonly DiagnosticDescriptor WorkflowEffect = Warning(
+        "WVL026",
+        "Workflow code has I/O outside of a step",
+        "'{0}' is not recorded and runs again whenever the workflow continues; {1}"
+    );
+
+    public static readonly DiagnosticDescriptor ContextInStep = Warning(
+        "WVL027",
+        "A step uses the context of the workflow",
+        "'{0}' in the code of a step {1}"
     );
 
     private static DiagnosticDescriptor Error(string id, string title, string message) =>

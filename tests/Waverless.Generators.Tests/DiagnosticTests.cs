@@ -144,6 +144,7 @@ public sealed class DiagnosticTests
             .Concat(Classes)
             .Concat(EntityTests.Declarations)
             .Select(row => row.Data.Item1)
+            .Concat(WorkflowMistakes.All.Select(row => row.Data.Item1))
             .ToHashSet();
         var rules = typeof(Rules)
             .GetFields()

@@ -1,0 +1,85 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Waverless.Generators.Workflows;
+
+/// <summary>A call, a method group, a read of a property or the creation of an object.</summary>
+/// <param name="Operation">The expression.</param>
+/// <param name="Member">The method, property or constructor.</param>
+/// <param name="Receiver">Object whose member is used. Null for static members and constructors.</param>
+/// <param name="Arguments">Arguments of a call or constructor.</param>
+internal sealed record MemberUse(
+    IOperation Operation,
+    ISymbol Member,
+    IOperation? Receiver,
+    IReadOnlyList<IArgumentOperation> Arguments
+)
+{
+    /// <summary>Name of all constructors.</summary>
+    public const string New = WellKnownMemberNames.InstanceConstructorName;
+
+    /// <summary>Full name of the type that declares the member.</summary>
+    public string Type { get; } = Member.ContainingType.FullName();
+
+    public IEnumerable<IParameterSymbol> Parameters => (Member as IMethodSymbol)?.Parameters ?? [];
+
+    /// <summary>Whether the member is a method of the context that only workflow code can call.</summary>
+    public bool IsRecorded =>
+        Member.ContainingType.IsContext()
+        && Member.Name
+            is "Step"
+                or "Call"
+                or "Sleep"
+                or "WaitForEvent"
+                or "Write"
+                or "OnFailure"
+                or "Changed";
+
+    /// <summary>Whether the member gets the context, as an argument or from its object.</summary>
+    public bool GetsContext => InputTypes.Any(Symbols.HasContext);
+
+    /// <summary>Types of the receiver, the parameters and the arguments.</summary>
+    public IEnumerable<ITypeSymbol?> InputTypes =>
+        Arguments
+            .Select(argument => argument.Value.WithoutConversions().Type)
+            .Concat(Parameters.Select(parameter => parameter.Type))
+            .Append(Receiver?.Type);
+
+    /// <summary>Returns null if the operation uses no such member.</summary>
+    public static MemberUse? Of(IOperation? operation) =>
+        operation switch
+        {
+            IInvocationOperation { TargetMethod.ContainingType: not null } call => new(
+                call,
+                call.TargetMethod,
+                call.Instance,
+                call.Arguments
+            ),
+            IMethodReferenceOperation { Method.ContainingType: not null } group => new(
+                group,
+                group.Method,
+                group.Instance,
+                []
+            ),
+            IPropertyReferenceOperation read => new(read, read.Property, read.Instance, []),
+            IObjectCreationOperation { Constructor: { } constructor } creation => new(
+                creation,
+                constructor,
+                null,
+                creation.Arguments
+            ),
+            _ => null,
+        };
+
+    /// <summary>Creates a diagnostic whose message contains the name of the member and a text.</summary>
+    public Diagnostic Report(DiagnosticDescriptor rule, string text)
+    {
+        var name = Member switch
+        {
+            { Name: New } => $"new {Member.ContainingType.Name}",
+            IMethodSymbol { IsExtensionMethod: true } => Member.Name,
+            _ => $"{Member.ContainingType.Name}.{Member.Name}",
+        };
+        return Diagnostic.Create(rule, Operation.Syntax.GetLocation(), name, text);
+    }
+}

@@ -1,0 +1,118 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Waverless.Generators.Workflows;
+
+/// <summary>Recognizes the types and operations that matter in workflow code.</summary>
+internal static class Symbols
+{
+    public static bool IsContext(this ITypeSymbol? type) =>
+        type is { Name: "WorkflowContext" }
+        && type.FullName() == "Waverless.Workflows.WorkflowContext";
+
+    /// <summary>Returns the parameter for the workflow's context. Null if there is none.</summary>
+    public static IParameterSymbol? ContextParameter(this ISymbol symbol) =>
+        (symbol as IMethodSymbol)?.Parameters.FirstOrDefault(one => one.Type.IsContext());
+
+    /// <summary>Returns whether a type is the context, or stores the context.</summary>
+    public static bool HasContext(this ITypeSymbol? type) =>
+        type.IsContext()
+        || type.WithBaseTypes()
+            .SelectMany(one => one.GetMembers())
+            .Any(member =>
+                member switch
+                {
+                    IFieldSymbol field => field.Type.IsContext(),
+                    IPropertySymbol property => property.Type.IsContext(),
+                    IMethodSymbol { MethodKind: MethodKind.Constructor } =>
+                        member.ContextParameter() is not null,
+                    _ => false,
+                }
+            );
+
+    /// <summary>Returns the namespace and the name of a type, without type arguments.</summary>
+    public static string FullName(this ITypeSymbol type) =>
+        $"{type.ContainingNamespace?.ToDisplayString()}.{type.Name}";
+
+    /// <summary>Returns whether a type is one of the named types, or derives from one.</summary>
+    public static bool Is(this ITypeSymbol? type, params string[] names) =>
+        type.WithBaseTypes().Any(one => names.Contains(one.FullName()));
+
+    /// <summary>Returns whether <c>await</c> or <c>await foreach</c> accepts a type.</summary>
+    public static bool IsAwaitable(this ITypeSymbol? type) =>
+        type.WithBaseTypes()
+            .Any(one =>
+                !one.GetMembers("GetAwaiter").IsEmpty
+                || !one.GetMembers("GetAsyncEnumerator").IsEmpty
+            );
+
+    /// <summary>
+    /// Returns whether a type is a task, or a collection, tuple or delegate with tasks.
+    /// </summary>
+    public static bool HasTasks(this ITypeSymbol? type) =>
+        type.IsAwaitable()
+        || type switch
+        {
+            IArrayTypeSymbol array => array.ElementType.HasTasks(),
+            INamedTypeSymbol { DelegateInvokeMethod: { } invoke } =>
+                invoke.ReturnType.IsAwaitable(),
+            INamedTypeSymbol named => named.TypeArguments.Any(HasTasks),
+            _ => false,
+        };
+
+    /// <summary>Returns the lambda or local function that an operation declares. Null if none.</summary>
+    public static IMethodSymbol? DeclaredFunction(this IOperation operation) =>
+        operation switch
+        {
+            IAnonymousFunctionOperation lambda => lambda.Symbol,
+            ILocalFunctionOperation local => local.Symbol,
+            _ => null,
+        };
+
+    public static IOperation WithoutConversions(this IOperation operation) =>
+        operation is IConversionOperation conversion
+            ? conversion.Operand.WithoutConversions()
+            : operation;
+
+    /// <summary>Returns the operations around an operation, up to the function that contains it.</summary>
+    public static IEnumerable<IOperation> Ancestors(this IOperation operation)
+    {
+        for (
+            var at = operation.Parent;
+            at is not null && at.DeclaredFunction() is null;
+            at = at.Parent
+        )
+        {
+            yield return at;
+        }
+    }
+
+    /// <summary>
+    /// Returns the operations of a body in source order. Omits the bodies of nested functions, and the
+    /// arguments of <c>nameof</c>.
+    /// </summary>
+    public static IEnumerable<IOperation> OwnOperations(this IOperation body)
+    {
+        var pending = new Stack<IOperation>([body]);
+        while (pending.Count > 0)
+        {
+            var operation = pending.Pop();
+            yield return operation;
+            if (operation is not INameOfOperation && operation.DeclaredFunction() is null)
+            {
+                foreach (var child in operation.ChildOperations.Reverse())
+                {
+                    pending.Push(child);
+                }
+            }
+        }
+    }
+
+    private static IEnumerable<ITypeSymbol> WithBaseTypes(this ITypeSymbol? type)
+    {
+        for (; type is not null; type = type.BaseType)
+        {
+            yield return type;
+        }
+    }
+}

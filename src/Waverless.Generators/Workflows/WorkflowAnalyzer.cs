@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Waverless.Generators.Workflows;
+
+/// <summary>Warns of workflow code that can behave differently when the workflow continues.</summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
+{
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
+        ImmutableArray.Create(
+            Rules.WorkflowClock,
+            Rules.WorkflowRandom,
+            Rules.WorkflowThread,
+            Rules.WorkflowBlocks,
+            Rules.WorkflowEffect,
+            Rules.ContextInStep
+        );
+
+    public override void Initialize(AnalysisContext context)
+    {
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.EnableConcurrentExecution();
+
+        // A type is analyzed as a whole, because the callers of a method decide whether it is a step.
+        context.RegisterSymbolStartAction(StartType, SymbolKind.NamedType);
+    }
+
+    private static void StartType(SymbolStartAnalysisContext type)
+    {
+        var bodies = new ConcurrentQueue<(ISymbol Owner, IOperation Body)>();
+        type.RegisterOperationBlockAction(member =>
+        {
+            if (
+                SymbolEqualityComparer.Default.Equals(
+                    member.OwningSymbol.ContainingType,
+                    type.Symbol
+                )
+            )
+            {
+                foreach (var body in member.OperationBlocks)
+                {
+                    bodies.Enqueue((member.OwningSymbol, body));
+                }
+            }
+        });
+        type.RegisterSymbolEndAction(end =>
+        {
+            if (bodies.Any(member => MentionsContext(member.Owner, member.Body)))
+            {
+                foreach (var finding in Check(new WorkflowCode(bodies)))
+                {
+                    end.ReportDiagnostic(finding);
+                }
+            }
+        });
+    }
+
+    private static bool MentionsContext(ISymbol owner, IOperation body) =>
+        owner.ContextParameter() is not null
+        || body.DescendantsAndSelf()
+            .Any(operation =>
+                operation.Type.IsContext()
+                || operation.DeclaredFunction()?.ContextParameter() is not null
+            );
+
+    private static IEnumerable<Diagnostic> Check(WorkflowCode code)
+    {
+        var findings = code.InSteps.Select(CheckInStep).ToList();
+        foreach (var (operation, flow) in code.InWorkflows)
+        {
+            findings.Add(
+                UnrepeatableValues.Check(operation, flow, code)
+                    ?? UnrecordedWaits.Check(operation, flow, code)
+                    ?? UnrecordedEffects.Check(operation, flow, code)
+            );
+        }
+
+        // A chain of calls, such as File.OpenText(path).ReadLineAsync(), gets one warning for its start.
+        return findings
+            .OfType<Diagnostic>()
+            .GroupBy(one => (one.Location.SourceTree, one.Location.SourceSpan.Start))
+            .Select(chain => chain.OrderBy(one => one.Location.SourceSpan.Length).First());
+    }
+
+    private static Diagnostic? CheckInStep(IOperation operation)
+    {
+        if (MemberUse.Of(operation) is not { } use || !use.Member.ContainingType.IsContext())
+        {
+            return null;
+        }
+
+        var problem = use.Member.Name switch
+        {
+            _ when use.IsRecorded => "throws an exception; call it before or after the step",
+            "NewGuid" or "Random" =>
+                "changes the values that the workflow gets later, because a recorded step does not run "
+                    + "again; get the value before the step",
+            "ContinueAsNew" =>
+                "is lost when the workflow continues, because a recorded step does not run again; call it "
+                    + "after the step",
+            _ => null,
+        };
+        return problem is null ? null : use.Report(Rules.ContextInStep, problem);
+    }
+}

@@ -1,0 +1,256 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Waverless.Generators.Workflows;
+
+/// <summary>Divides the code of a type into workflow code, the code of steps, and other code.</summary>
+/// <remarks>
+/// Methods, lambdas, local functions and variables with delegates are the nodes of a graph. A node has the
+/// role of the nodes that run it. Workflow code begins at functions with a parameter for the context, and the
+/// code of steps begins at the arguments of <c>Step</c>.
+/// </remarks>
+internal sealed class WorkflowCode
+{
+    private static readonly SymbolEqualityComparer Same = SymbolEqualityComparer.Default;
+
+    private readonly Dictionary<ISymbol, List<IOperation>> _operations = new(Same);
+    private readonly Dictionary<ISymbol, List<ISymbol>> _runs = new(Same);
+    private readonly Dictionary<ISymbol, IOperation> _initializers = new(Same);
+    private readonly Dictionary<IOperation, ISymbol> _groupCallers = [];
+    private readonly HashSet<ISymbol> _steps = new(Same);
+
+    // The values are the names of the context, for messages.
+    private readonly Dictionary<ISymbol, string> _workflows = new(Same);
+
+    public WorkflowCode(IEnumerable<(ISymbol Owner, IOperation Body)> members)
+    {
+        foreach (var (owner, body) in members)
+        {
+            Read(owner, body);
+        }
+
+        foreach (var step in _steps.ToList())
+        {
+            MarkCalleesAsSteps(step);
+        }
+
+        foreach (var function in _operations.Keys.Where(one => !_steps.Contains(one)))
+        {
+            if (ContextNameOf(function) is { } flow)
+            {
+                MarkAsWorkflow(function, flow);
+            }
+        }
+    }
+
+    /// <summary>Operations that run again whenever a workflow continues.</summary>
+    public IEnumerable<(IOperation Operation, string Flow)> InWorkflows =>
+        from workflow in _workflows
+        from operation in OperationsOf(workflow.Key)
+        where operation is not IMethodReferenceOperation || IsRunByWorkflow(operation)
+        select (operation, workflow.Value);
+
+    /// <summary>Operations that run in a step.</summary>
+    public IEnumerable<IOperation> InSteps => _steps.SelectMany(OperationsOf);
+
+    /// <summary>Returns the initial value of a variable, or the expression itself.</summary>
+    public IOperation OriginOf(IOperation value) =>
+        value.WithoutConversions() is ILocalReferenceOperation variable
+        && _initializers.TryGetValue(variable.Local, out var initial)
+            ? initial.WithoutConversions()
+            : value.WithoutConversions();
+
+    /// <summary>Returns whether an object was certainly created outside of the workflow.</summary>
+    public bool IsShared(IOperation? value) =>
+        value?.WithoutConversions() switch
+        {
+            ILocalReferenceOperation variable => IsOutside(variable.Local.ContainingSymbol),
+            IParameterReferenceOperation { Parameter.ContainingSymbol: var function } => IsOutside(
+                function
+            ) && !function.ContainingType.HasContext(),
+            IFieldReferenceOperation { Instance: null or IInstanceReferenceOperation } field =>
+                field.Field.IsReadOnly && !field.Field.ContainingType.HasContext(),
+            IMemberReferenceOperation member => IsShared(member.Instance),
+            _ => false,
+        };
+
+    /// <summary>Returns the operations of the function that declares a variable.</summary>
+    public IEnumerable<IOperation> OperationsAround(ILocalSymbol variable) =>
+        OperationsOf(variable.ContainingSymbol);
+
+    private bool IsRunByWorkflow(IOperation group) =>
+        _groupCallers.TryGetValue(group, out var caller) && _workflows.ContainsKey(caller);
+
+    private bool IsOutside(ISymbol function) =>
+        !_workflows.ContainsKey(function)
+        && (function.ContainingSymbol is not IMethodSymbol outer || IsOutside(outer));
+
+    private IEnumerable<IOperation> OperationsOf(ISymbol function) =>
+        _operations.TryGetValue(function, out var operations) ? operations : [];
+
+    private IEnumerable<ISymbol> CalleesOf(ISymbol node) =>
+        _runs.TryGetValue(node, out var callees) ? callees : [];
+
+    /// <summary>
+    /// Returns the name of the context if a function is workflow code regardless of its callers. Otherwise
+    /// null.
+    /// </summary>
+    private string? ContextNameOf(ISymbol function)
+    {
+        if (function.ContextParameter() is { } parameter)
+        {
+            return parameter.Name is "_" or "" ? "flow" : parameter.Name;
+        }
+
+        return IsNested(function)
+            ? OperationsOf(function)
+                .Select(MemberUse.Of)
+                .FirstOrDefault(use => use is { IsRecorded: true })
+                ?.Receiver?.Syntax.ToString()
+            : null;
+    }
+
+    private void MarkCalleesAsSteps(ISymbol step)
+    {
+        foreach (var callee in CalleesOf(step))
+        {
+            if (_steps.Add(callee))
+            {
+                MarkCalleesAsSteps(callee);
+            }
+        }
+    }
+
+    private void MarkAsWorkflow(ISymbol node, string flow)
+    {
+        if (_workflows.ContainsKey(node))
+        {
+            return;
+        }
+
+        _workflows.Add(node, flow);
+        foreach (var callee in CalleesOf(node))
+        {
+            if (callee.ContextParameter() is not null)
+            {
+                MarkAsWorkflow(callee, ContextNameOf(callee)!);
+            }
+            else if (callee is ILocalSymbol || IsNested(callee))
+            {
+                MarkAsWorkflow(callee, flow);
+            }
+        }
+    }
+
+    private void Read(ISymbol function, IOperation body)
+    {
+        foreach (var operation in body.OwnOperations())
+        {
+            Add(_operations, function, operation);
+            if (operation.DeclaredFunction() is { } nested)
+            {
+                foreach (var child in operation.ChildOperations)
+                {
+                    Read(nested, child);
+                }
+            }
+
+            switch (operation)
+            {
+                case IAnonymousFunctionOperation lambda:
+                    Follow(function, lambda, lambda.Symbol);
+                    break;
+                case IMethodReferenceOperation group:
+                    Follow(function, group, group.Method.OriginalDefinition);
+                    break;
+                case ILocalReferenceOperation { Type.TypeKind: TypeKind.Delegate } variable:
+                    Follow(function, variable, variable.Local);
+                    break;
+                case IInvocationOperation call:
+                    Add(_runs, function, call.TargetMethod.OriginalDefinition);
+                    break;
+                case IVariableDeclaratorOperation { Initializer: { } initializer } declared:
+                    _initializers[declared.Symbol] = initializer.Value;
+                    break;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Records which code runs a delegate. A delegate gets no role if it is stored or returned, or is passed
+    /// to a method that could pass it to <c>Step</c>.
+    /// </summary>
+    private void Follow(ISymbol function, IOperation value, ISymbol target)
+    {
+        var use = value
+            .Ancestors()
+            .FirstOrDefault(one =>
+                one
+                    is not (
+                        IDelegateCreationOperation
+                        or IConversionOperation
+                        or IConditionalOperation
+                        or ICoalesceOperation
+                        or ISwitchExpressionArmOperation
+                        or ISwitchExpressionOperation
+                    )
+            );
+        if (
+            use
+                is IArgumentOperation
+                {
+                    Parent: IInvocationOperation { TargetMethod.Name: "Step" } step
+                }
+            && step.TargetMethod.ContainingType.IsContext()
+        )
+        {
+            _steps.Add(target);
+        }
+        else if (CallerOf(function, use) is { } caller)
+        {
+            Add(_runs, caller, target);
+            if (value is IMethodReferenceOperation)
+            {
+                _groupCallers[value] = caller;
+            }
+        }
+    }
+
+    private static ISymbol? CallerOf(ISymbol function, IOperation? use) =>
+        use switch
+        {
+            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declared } =>
+                declared.Symbol,
+            IAssignmentOperation { Target: ILocalReferenceOperation variable } => variable.Local,
+            IArgumentOperation { Parent: IInvocationOperation call } argument
+                when RunsArgument(call, argument) => function,
+            IInvocationOperation => function,
+            _ => null,
+        };
+
+    private static bool RunsArgument(IInvocationOperation call, IArgumentOperation argument) =>
+        call.TargetMethod.ContainingType.IsContext()
+        || (
+            argument.Parameter?.OriginalDefinition.Type.TypeKind == TypeKind.Delegate
+            && call.TargetMethod.MethodKind
+                is not (MethodKind.LocalFunction or MethodKind.DelegateInvoke)
+            && MemberUse.Of(call) is { GetsContext: false }
+        );
+
+    private static bool IsNested(ISymbol function) =>
+        function
+            is IMethodSymbol
+            {
+                MethodKind: MethodKind.AnonymousFunction or MethodKind.LocalFunction
+            };
+
+    private static void Add<T>(Dictionary<ISymbol, List<T>> lists, ISymbol key, T item)
+    {
+        if (!lists.TryGetValue(key, out var list))
+        {
+            lists.Add(key, list = []);
+        }
+
+        list.Add(item);
+    }
+}
