@@ -94,6 +94,18 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
+    [FullRunFact]
+    public async Task Claims_are_paid_once_despite_kills_and_a_deployment()
+    {
+        var output = await CheckAsync("Claims");
+
+        Assert.Contains("steps of 'new': check for fraud, check, mail/ask", output);
+        Assert.Contains("requests to the bank: pay, pay", output);
+        Assert.Contains("ledger of 'large': reserved 50000, released 50000", output);
+        Assert.Contains("transfers of 'undone': payment, refund", output);
+        Assert.Contains("All steps passed.", output);
+    }
+
     [Fact]
     public async Task Notes_are_written_shared_and_found()
     {
