@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Waverless.Apps;
+using Waverless.Hosting;
 using Waverless.Invocations;
 
 namespace Waverless.Processes.Support;
@@ -25,11 +26,13 @@ internal sealed class ProcessNode : IAsyncDisposable
     /// <param name="configure">Changes the options for processes.</param>
     /// <param name="data">Data folder, for a later restart. Null for none.</param>
     /// <param name="log">Additional logger besides <see cref="Logs"/>.</param>
+    /// <param name="add">Adds further apps and functions.</param>
     public static async Task<ProcessNode> StartAsync(
         AppPackage package,
         Action<ProcessOptions>? configure = null,
         string? data = null,
-        ILoggerProvider? log = null
+        ILoggerProvider? log = null,
+        Action<IWaverlessBuilder>? add = null
     )
     {
         var apps = Directory.CreateTempSubdirectory("waverless-processes-").FullName;
@@ -48,14 +51,16 @@ internal sealed class ProcessNode : IAsyncDisposable
         }
 
         builder.Services.AddWaverless(waverless =>
+        {
             waverless
                 .AddApps(apps)
                 .Configure(options =>
                 {
                     options.DataFolder = data;
                     configure?.Invoke(options.Processes);
-                })
-        );
+                });
+            add?.Invoke(waverless);
+        });
         var host = builder.Build();
         await host.StartAsync();
         return new ProcessNode(host, apps, host.Services.GetFakeLogCollector());
