@@ -7,7 +7,7 @@ namespace Waverless.Dashboard.Views;
 public sealed class WorkflowTests(Site site)
 {
     [FullRunFact]
-    public async Task A_waiting_workflow_gets_its_event_and_ends()
+    public async Task A_workflow_gets_its_event_and_runs_again_with_another_input()
     {
         using var input = new StringContent("\"tea\"", Encoding.UTF8, "application/json");
         using var started = await site.Client.PostAsync(
@@ -28,6 +28,12 @@ public sealed class WorkflowTests(Site site)
         await tab.Field("Data of the event").FillAsync("\"yes\"");
         await tab.Button("Send the event").ClickAsync();
         await tab.SeeAsync("tea: yes");
+        await tab.Button("Run again from this step").ClickAsync();
+        await tab.SeeAsync("Run again from step 1?");
+        await tab.AssertAccessibleAsync();
+        await tab.Field("Input of the workflow").FillAsync("\"milk\"");
+        await tab.Answer("Run again").ClickAsync();
+        await tab.SeeAsync("milk: yes");
         tab.AssertCalm();
     }
 }

@@ -8,7 +8,7 @@ import { Needs } from '../shell/rights';
 import { Badge, Button, Code, Facts, Failure, When, type Tone } from '../ui/basics';
 import { Content, contentOf } from '../ui/content';
 import { Detail } from '../ui/detail';
-import { ask } from '../ui/dialog';
+import { ask, Dialog } from '../ui/dialog';
 import { attempt } from '../ui/notices';
 import { Table, type Column } from '../ui/table';
 
@@ -39,17 +39,23 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
     beatsPerReading,
   );
   const [picked, setPicked] = useState<number | null>(null);
-  const change = async (done: string, action: string, query?: Record<string, string | number>) => {
-    if (await attempt(done, () => post(`${path}/${action}`, query))) {
-      reload();
-      onDone();
-    }
+  const change = async (done: string, action: string, query = {}, body?: string) => {
+    const send = async () => {
+      if (!(await post<{ accepted: boolean }>(`${path}/${action}`, query, body)).accepted) {
+        throw new Error('Nothing has changed, because the workflow had already ended.');
+      }
+    };
+    const isChanged = await attempt(done, send);
+    reload();
+    onDone();
+    return isChanged;
   };
-  const confirm = async (action: string, title: string, text: string) => {
+  const confirm = async (action: string, title: string, text: string, done: string) => {
     if (await ask({ title, text, action: title.replace(/\?$/, ''), danger: true })) {
-      await change('The workflow was changed.', action);
+      await change(done, action);
     }
   };
+  const [retried, setRetried] = useState<number | null>(null);
   const steps = data?.history ?? [];
   const step = picked === null ? undefined : steps[picked];
   return (
@@ -80,6 +86,7 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
                         'cancel',
                         'Cancel the workflow?',
                         'It stops waiting, and its compensations run.',
+                        'The workflow is being cancelled.',
                       )
                     }
                   >
@@ -92,6 +99,7 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
                         'terminate',
                         'Terminate the workflow?',
                         'It ends at once. Its compensations do not run.',
+                        'The workflow was terminated.',
                       )
                     }
                   >
@@ -104,6 +112,9 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
                   Try again
                 </Button>
               )}
+              <Button icon="undo" onClick={() => setRetried(0)}>
+                Run again from the start
+              </Button>
             </div>
           )}
           {data.error && (
@@ -115,7 +126,7 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
           <h3>Steps</h3>
           <Table
             caption="Steps"
-            columns={columns(setPicked, steps)}
+            columns={columns(setPicked, steps, hasEnded(data))}
             rows={steps}
             rowKey={(item) => String(steps.indexOf(item))}
             selected={String(picked)}
@@ -124,22 +135,23 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
           {step && (
             <StepDetail
               step={step}
-              onRetry={
-                can('operate') && step.step > 0
-                  ? () =>
-                      void change(`The workflow continues from step ${step.step}.`, 'retry', {
-                        step: step.step,
-                      })
-                  : undefined
-              }
+              onRetry={can('operate') && step.step > 0 ? () => setRetried(step.step) : undefined}
             />
           )}
           {!hasEnded(data) && can('operate') && (
             <SendEvent
-              send={async (name, text) => {
-                const sent = () => post(`${path}/events/${part(name)}`, {}, text);
-                if (await attempt('The event was sent.', sent)) {
-                  reload();
+              send={(name, text) => change('The event was sent.', `events/${part(name)}`, {}, text)}
+            />
+          )}
+          {retried !== null && (
+            <RunAgain
+              step={retried}
+              input={steps.find((item) => item.kind === 'start')?.input}
+              onClose={() => setRetried(null)}
+              run={async (input) => {
+                if (await change('The workflow runs again.', 'retry', { step: retried }, input)) {
+                  setRetried(null);
+                  setPicked(null);
                 }
               }}
             />
@@ -156,7 +168,12 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
   );
 }
 
-const columns = (pick: (index: number) => void, all: WorkflowStep[]): Column<WorkflowStep>[] => [
+const columns = (
+  pick: (index: number) => void,
+  all: WorkflowStep[],
+  isOver: boolean,
+): Column<WorkflowStep>[] => [
+  { head: 'No.', width: '56px', numeric: true, cell: (step) => step.step || '' },
   {
     head: 'Step',
     cell: (step) => (
@@ -169,13 +186,13 @@ const columns = (pick: (index: number) => void, all: WorkflowStep[]): Column<Wor
     head: 'State',
     width: '84px',
     cell: (step) =>
-      step.endedAt === undefined ? (
+      step.endedAt === undefined && !isOver ? (
         <Badge tone={step.error ? 'warning' : 'accent'}>{step.error ? 'retrying' : 'waits'}</Badge>
       ) : (
         step.error && <Badge tone="error">failed</Badge>
       ),
   },
-  { head: 'Time', width: '124px', cell: (step) => <When time={step.endedAt ?? step.startedAt} /> },
+  { head: 'Time', width: '108px', cell: (step) => <When time={step.endedAt ?? step.startedAt} /> },
 ];
 
 function StepDetail({ step, onRetry }: { step: WorkflowStep; onRetry?: () => void }) {
@@ -183,19 +200,30 @@ function StepDetail({ step, onRetry }: { step: WorkflowStep; onRetry?: () => voi
   const hasResult = (step.result ?? step.resultBase64) !== undefined;
   return (
     <>
+      <h3>
+        Selected: {step.kind} {step.name}
+      </h3>
       <Facts
         items={[
-          ['Number', step.step || undefined],
           ['Started', <When time={step.startedAt} />],
+          ['Ended', step.endedAt && <When time={step.endedAt} />],
           ['Due', step.dueAt && <When time={step.dueAt} />],
           ['Failed attempts', step.failedAttempts],
           ['Child workflow', step.child],
         ]}
       />
       {step.error && <pre>{step.error}</pre>}
-      {hasInput && <Content data={contentOf(step.input, step.inputBase64)} label="Input" />}
+      {hasInput && (
+        <>
+          <h3>Input of the step</h3>
+          <Content data={contentOf(step.input, step.inputBase64)} label="Input" />
+        </>
+      )}
       {hasResult && (
-        <Content data={contentOf(step.result, step.resultBase64)} label="Step result" />
+        <>
+          <h3>Result of the step</h3>
+          <Content data={contentOf(step.result, step.resultBase64)} label="Step result" />
+        </>
       )}
       {onRetry && (
         <div class="row">
@@ -208,7 +236,51 @@ function StepDetail({ step, onRetry }: { step: WorkflowStep; onRetry?: () => voi
   );
 }
 
-function SendEvent({ send }: { send: (name: string, data: string) => Promise<void> }) {
+/** Asks for a confirmation, because the effects of the steps happen again. */
+function RunAgain(props: {
+  step: number;
+  input: unknown;
+  run: (input?: string) => Promise<void>;
+  onClose: () => void;
+}) {
+  const recorded = JSON.stringify(props.input, null, 2) ?? '';
+  const [input, setInput] = useState(recorded);
+  const title = `Run again from ${props.step === 0 ? 'the start' : `step ${props.step}`}?`;
+  return (
+    <Dialog title={title} onClose={props.onClose} class="small">
+      <form
+        class="tryit"
+        onSubmit={(event) => {
+          event.preventDefault();
+          // An unchanged input is not sent, because JavaScript changes numbers with many digits.
+          void props.run(input === recorded ? undefined : input);
+        }}
+      >
+        <h2>{title}</h2>
+        <p class="muted">
+          {props.step === 0 ? 'All steps run' : 'This step and all later steps run'} again. Their
+          earlier effects are not undone. You can change the input of the workflow:
+        </p>
+        <textarea
+          class="field code"
+          aria-label="Input of the workflow"
+          rows={6}
+          spellcheck={false}
+          value={input}
+          onInput={(event) => setInput(event.currentTarget.value)}
+        />
+        <div class="row end">
+          <Button onClick={props.onClose}>Cancel</Button>
+          <Button type="submit" kind="danger">
+            Run again
+          </Button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+function SendEvent({ send }: { send: (name: string, data: string) => Promise<unknown> }) {
   const [name, setName] = useState('');
   const [data, setData] = useState('');
   return (

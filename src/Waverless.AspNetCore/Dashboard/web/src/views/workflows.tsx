@@ -17,18 +17,18 @@ const open = (workflow: Workflow) => filter({ of: workflow.function, id: workflo
 const columns: Column<Workflow>[] = [
   {
     head: 'Workflow',
-    width: '32%',
+    width: '28%',
     cell: (workflow) => (
       <button type="button" class="link" onClick={() => open(workflow)}>
         {workflow.function} {workflow.id}
       </button>
     ),
   },
-  { head: 'State', width: '128px', cell: (workflow) => <State workflow={workflow} /> },
+  { head: 'State', width: '144px', cell: (workflow) => <State workflow={workflow} /> },
   {
-    head: 'Waits for',
+    head: 'Waits for or error',
     cell: ({ error, waitsFor }) => (
-      <span title={error}>{error ?? (waitsFor?.join(', ') || none)}</span>
+      <span title={error ?? waitsFor?.join(', ')}>{error ?? (waitsFor?.join(', ') || none)}</span>
     ),
   },
   { head: 'Steps', width: '60px', numeric: true, minor: true, cell: ({ steps }) => steps },
