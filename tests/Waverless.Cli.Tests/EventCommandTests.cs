@@ -75,11 +75,41 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Contains("tea: yes", shown, StringComparison.Ordinal);
         Assert.Contains("decision", shown, StringComparison.Ordinal);
         Assert.Contains("already ended", await RunAsync("cancel", Approve, id));
+        Assert.Contains("Use --step", await RunAsync("retry", Approve, id));
+        Assert.Contains(id, await RunAsync("list", "--function", Approve));
         Assert.Equal("continues", (await RunAsync("retry", Approve, id, "--step", "0")).Trim());
         var other = (await RunAsync("start", Approve, "\"milk\"")).Trim();
         Assert.Equal("terminated", (await RunAsync("terminate", Approve, other)).Trim());
         (await node.Tool.RunAsync("workflows", "show", Approve, "none")).Ends(ExitCode.NotFound);
         (await node.Tool.RunAsync("workflows", "show", "approve", "none")).Ends(ExitCode.Usage);
+    }
+
+    [Fact]
+    public async Task Mistakes_in_commands_do_not_change_a_workflow()
+    {
+        async Task<string> RejectedAsync(params string[] line) =>
+            (await node.Tool.RunAsync(["workflows", .. line])).Ends(ExitCode.Usage).Error;
+        const string Approve = "shop/approve";
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync(Approve, "rice");
+        (await node.Tool.RunAsync("wait", "quiet")).Ends(ExitCode.Ok);
+
+        Assert.Contains("not valid JSON", await RejectedAsync("start", Approve, "{id:1}"));
+        Assert.Contains(
+            "not valid JSON",
+            await RejectedAsync("raise", Approve, id, "decision", "yes")
+        );
+        Assert.Contains(
+            "not valid JSON",
+            await RejectedAsync("raise", Approve, id, "decision", "1 2")
+        );
+        Assert.Contains("has no step 9", await RejectedAsync("retry", Approve, id, "--step", "9"));
+        Assert.Contains("needs a step", await RejectedAsync("retry", Approve, id, "\"milk\""));
+
+        var shown = (await node.Tool.RunAsync("workflows", "show", Approve, id)).Ends(ExitCode.Ok);
+        Assert.Matches("waits for: +[a-z ]*event 'decision'", shown.Out);
+        Assert.Matches("0 +start .*\"rice\"", shown.Out);
+        Assert.Equal(2, (await workflows.ReadHistoryAsync(Approve, id))!.Count);
     }
 
     [Fact]

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net.Mime;
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -117,11 +119,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
 
         var body = await BodyAsync(context, ct);
         var input = body.IsEmpty ? default(ReadOnlyMemory<byte>?) : body;
-        return await ChangeAsync(
-            context,
-            (flows, to, id) => flows.RetryAsync(to, id, step, input, ct),
-            ct
-        );
+        return await Answers.RetryAsync(FunctionOf(context), Value(context, "id"), step, input, ct);
     }
 
     private ValueTask<ViewAnswer> ChangeAsync(
@@ -138,6 +136,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     /// Reads the body of a request. The store rejects payloads above its limit, and the server rejects much
     /// longer bodies.
     /// </summary>
+    /// <exception cref="ArgumentException">The body is neither JSON nor declared as binary.</exception>
     private static async Task<ReadOnlyMemory<byte>> BodyAsync(
         HttpContext context,
         CancellationToken ct
@@ -145,7 +144,34 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     {
         using var into = new MemoryStream();
         await context.Request.Body.CopyToAsync(into, ct);
-        return into.ToArray();
+        var body = into.ToArray();
+        if (body.Length > 0 && context.Request.ContentType != MediaTypeNames.Application.Octet)
+        {
+            DemandJson(body);
+        }
+
+        return body;
+    }
+
+    /// <summary>Rejects a typing error, which would otherwise let the workflow fail.</summary>
+    private static void DemandJson(ReadOnlySpan<byte> body)
+    {
+        var reader = new Utf8JsonReader(body);
+        try
+        {
+            while (reader.Read())
+            {
+                reader.Skip();
+            }
+        }
+        catch (JsonException invalid)
+        {
+            throw new ArgumentException(
+                $"The data is not valid JSON at line {invalid.LineNumber + 1}, byte "
+                    + $"{invalid.BytePositionInLine + 1}; expected a value such as "
+                    + "{\"approved\":true} or \"text\"."
+            );
+        }
     }
 
     private static string FunctionOf(HttpContext context) =>

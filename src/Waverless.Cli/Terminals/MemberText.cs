@@ -14,8 +14,10 @@ internal static class MemberText
     /// </summary>
     private static readonly string[] Times =
     [
+        "changedAt",
         "createdAt",
         "deployed",
+        "endedAt",
         "expires",
         "failedAt",
         "started",
@@ -30,10 +32,11 @@ internal static class MemberText
                 .Select(c => char.IsAsciiLetterUpper(c) ? $" {char.ToLowerInvariant(c)}" : $"{c}")
         );
 
-    /// <summary>Returns the value. Times and durations are formatted.</summary>
+    /// <summary>Returns the value. Times, durations and lists are formatted.</summary>
     public static string? ValueOf(JsonElement json, string member) =>
         Times.Contains(member) && json.Time(member) is { } time ? Units.Time(time)
         : WithoutUnit(member) != member ? Units.Duration(json.Number(member))
+        : member == "waitsFor" ? string.Join(", ", json.List(member))
         : json.Text(member);
 
     private static string WithoutUnit(string member) =>

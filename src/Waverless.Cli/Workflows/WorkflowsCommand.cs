@@ -10,6 +10,8 @@ namespace Waverless.Cli.Workflows;
 internal static class WorkflowsCommand
 {
     private const string Path = "workflows";
+    private const string Ended = "nothing changed: the workflow had already ended";
+    private const int MaxDataLength = 60;
 
     private static readonly Argument<string> Function = new("function")
     {
@@ -227,10 +229,8 @@ internal static class WorkflowsCommand
     )
     {
         var answer = await run.Node.PostAsync($"{PathOf(run)}/{action}", query, body, ct);
-        run.Output.Answer(
-            answer,
-            answer.Flag("accepted") ? done : "nothing changed: the workflow had already ended"
-        );
+        var hint = action == "retry" ? ". Use --step to run it again" : "";
+        run.Output.Answer(answer, answer.Flag("accepted") ? done : Ended + hint);
     }
 
     private static string PathOf(CommandRun run) =>
@@ -245,7 +245,14 @@ internal static class WorkflowsCommand
 
     private static TextTable TableOf(JsonElement answer)
     {
-        var table = new TextTable("Function", "Id", "State", ">Steps", "Changed", "Note")
+        var table = new TextTable(
+            "Function",
+            "Id",
+            "State",
+            ">Steps",
+            "Changed",
+            "Waits for or error"
+        )
         {
             Empty = "No workflows.",
         };
@@ -258,7 +265,7 @@ internal static class WorkflowsCommand
                 new(state, ToneOf(state)),
                 workflow.Text("steps"),
                 Units.Time(workflow.Time("changedAt")),
-                workflow.Text("error") ?? WaitsOf(workflow)
+                workflow.Text("error") ?? MemberText.ValueOf(workflow, "waitsFor")
             );
         }
 
@@ -267,27 +274,29 @@ internal static class WorkflowsCommand
 
     private static TextTable StepsOf(JsonElement workflow)
     {
-        var table = new TextTable(">Step", "Kind", "Name", "Started", "Ended", "Note");
+        var table = new TextTable(">Step", "Kind", "Name", "Started", "Ended", "Data or error");
         foreach (var step in workflow.List("history"))
         {
             table.Add(
-                step.Text("step"),
+                step.Number("step") > 0 || step.Text("kind") == "start" ? step.Text("step") : null,
                 step.Text("kind"),
                 new(step.Text("name"), Tone.Strong),
                 Units.Time(step.Time("startedAt")),
                 Units.Time(step.Time("endedAt")),
-                new(step.Text("error"), Tone.Warning)
+                step.Text("error") is { } error ? new Phrase(error, Tone.Warning) : DataOf(step)
             );
         }
 
         return table;
     }
 
-    private static string? WaitsOf(JsonElement workflow) =>
-        workflow.Member("waitsFor") is { } waits
-            ? "waits for "
-                + string.Join(", ", waits.EnumerateArray().Select(static wait => wait.GetString()))
-            : null;
+    /// <summary>Returns the start of a step's result, or else of its input. Null if it has neither.</summary>
+    private static string? DataOf(JsonElement step) =>
+        (step.Member("result") ?? step.Member("input"))?.GetRawText() switch
+        {
+            { Length: > MaxDataLength } text => $"{text[..MaxDataLength]}...",
+            var text => text,
+        };
 
     private static Tone ToneOf(string? state) =>
         state switch

@@ -92,6 +92,37 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
             : Missing(function, id);
     }
 
+    /// <summary>Runs a workflow again with <see cref="IWorkflows.RetryAsync"/>.</summary>
+    public async ValueTask<ViewAnswer> RetryAsync(
+        string function,
+        string id,
+        long? step,
+        ReadOnlyMemory<byte>? input,
+        CancellationToken ct
+    )
+    {
+        if (step is null && input is not null)
+        {
+            return ViewAnswer.Refuse(
+                ViewAnswer.BadRequest,
+                "A new input needs a step from which the workflow runs again; use step 0 for the start."
+            );
+        }
+
+        var isChanged = await workflows.RetryAsync(function, id, step, input, ct);
+        if (!isChanged && await workflows.FindAsync(function, id, ct) is null)
+        {
+            return Missing(function, id);
+        }
+
+        return isChanged || step is null
+            ? ViewAnswer.Of(json => json.WriteBoolean("accepted", isChanged))
+            : ViewAnswer.Refuse(
+                ViewAnswer.BadRequest,
+                $"The workflow '{id}' has no step {step}; expected a number from its history, or 0."
+            );
+    }
+
     /// <summary>Hides the sensitive fields of the workflow, and of the function that a step calls.</summary>
     private WorkflowStep Masked(WorkflowStep step, string function)
     {
@@ -142,6 +173,12 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
         name switch
         {
             "app" when value.Length > 0 => query with { App = value },
+            "function" when value.Split('/') is [{ Length: > 0 } app, { Length: > 0 } function] =>
+                query with
+                {
+                    App = app,
+                    Function = function,
+                },
             "function" when value.Length > 0 => query with { Function = value },
             "state" when StateOf(value) is { } state => query with { State = state },
             "after" when value.Length > 0 => query with { After = value },

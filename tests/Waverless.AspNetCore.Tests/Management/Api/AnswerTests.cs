@@ -148,6 +148,12 @@ public sealed class AnswerTests
 
         var again = await CallAsync(client, "POST", $"{Path}/one/retry?step=0");
         Assert.True(again.GetProperty("accepted").GetBoolean());
+
+        await CallAsync(client, "POST", $"{Path}?id=two");
+        using var bytes = new ByteArrayContent([0xFF]);
+        bytes.Headers.ContentType = new("application/octet-stream");
+        var binary = await CallAsync(client, "POST", $"{Path}/two/events/scan", bytes);
+        Assert.True(binary.GetProperty("accepted").GetBoolean());
     }
 
     private async Task ChangeAsync(HttpClient client, string invocation, string letter)
