@@ -237,5 +237,11 @@ public static class WorkflowMistakes
                 "flow.ContinueAsNew(1)",
                 "after the step"
             },
+            {
+                "WVL027",
+                "await flow.Step(id, async () => flow.Version(2));",
+                "flow.Version(2)",
+                "throws"
+            },
         };
 }

@@ -153,7 +153,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         return body;
     }
 
-    /// <summary>Rejects a typing error, which would otherwise let the workflow fail.</summary>
+    /// <summary>Reports a typing error to the caller. The workflow would find it only later.</summary>
     private static void DemandJson(ReadOnlySpan<byte> body)
     {
         var reader = new Utf8JsonReader(body);

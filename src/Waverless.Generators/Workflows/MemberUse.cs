@@ -33,7 +33,8 @@ internal sealed record MemberUse(
                 or "WaitForEvent"
                 or "Write"
                 or "OnFailure"
-                or "Changed";
+                or "Changed"
+                or "Version";
 
     /// <summary>Whether the member gets the context, as an argument or from its object.</summary>
     public bool GetsContext => InputTypes.Any(Symbols.HasContext);

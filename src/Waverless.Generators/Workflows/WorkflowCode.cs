@@ -85,10 +85,10 @@ internal sealed class WorkflowCode
         !_workflows.ContainsKey(function)
         && (function.ContainingSymbol is not IMethodSymbol outer || IsOutside(outer));
 
-    private IEnumerable<IOperation> OperationsOf(ISymbol function) =>
+    private List<IOperation> OperationsOf(ISymbol function) =>
         _operations.TryGetValue(function, out var operations) ? operations : [];
 
-    private IEnumerable<ISymbol> CalleesOf(ISymbol node) =>
+    private List<ISymbol> CalleesOf(ISymbol node) =>
         _runs.TryGetValue(node, out var callees) ? callees : [];
 
     /// <summary>
