@@ -17,36 +17,31 @@ internal static class UnrecordedWaits
         : null;
 
     private static string? FixOfThread(MemberUse use, string flow) =>
-        (use.Type, use.Member.Name) switch
+        $"{use.Type}.{use.Member.Name}" switch
         {
-
-            (Task, "Delay")
-            or
-            ("System.Threading.Thread", "Sleep")
-            or
-            ("System.TimeProvider", "CreateTimer")
-            or (
-                "System.Threading.Timer"
-                    or "System.Threading.PeriodicTimer"
-                    or "System.Timers.Timer",
-                MemberUse.New
-            ) => $"use 'await {flow}.Sleep(time)'",
-
-            (Task, "Run" or "Start")
-            or
-            ("System.Threading.Tasks.TaskFactory", "StartNew")
-            or
-            ("System.Threading.Thread", MemberUse.New)
-            or ("System.Threading.ThreadPool", "QueueUserWorkItem" or "UnsafeQueueUserWorkItem") =>
+            $"{Task}.Delay"
+            or "System.Threading.Thread.Sleep"
+            or "System.TimeProvider.CreateTimer"
+            or $"System.Threading.Timer.{MemberUse.New}"
+            or $"System.Threading.PeriodicTimer.{MemberUse.New}"
+            or $"System.Timers.Timer.{MemberUse.New}" => $"use 'await {flow}.Sleep(time)'",
+            $"{Task}.Run"
+            or $"{Task}.Start"
+            or "System.Threading.Tasks.TaskFactory.StartNew"
+            or $"System.Threading.Thread.{MemberUse.New}"
+            or "System.Threading.ThreadPool.QueueUserWorkItem"
+            or "System.Threading.ThreadPool.UnsafeQueueUserWorkItem" =>
                 $"run the code in '{flow}.Step'",
-            ("System.Threading.Tasks.Parallel", _)
-            or ("System.Linq.ParallelEnumerable", "AsParallel") =>
+            _ when use.Type == "System.Threading.Tasks.Parallel"
+                    || use.Member.Name == "AsParallel" =>
                 $"call '{flow}.Step' for each item, and await 'Task.WhenAll'",
-            (Task, "ContinueWith")
+            $"{Task}.ContinueWith"
                 when !use.Parameters.Any(one => one.Type.Name == "TaskScheduler") =>
                 "await the task, and then run the code",
-            (Task or "System.Threading.SemaphoreSlim", "WaitAsync")
-            or ("System.Threading.CancellationTokenSource", MemberUse.New or "CancelAfter")
+            $"{Task}.WaitAsync"
+            or "System.Threading.SemaphoreSlim.WaitAsync"
+            or $"System.Threading.CancellationTokenSource.{MemberUse.New}"
+            or "System.Threading.CancellationTokenSource.CancelAfter"
                 when use.Parameters.Any(IsTimeout) =>
                 $"for a timeout, use 'await Task.WhenAny(task, {flow}.Sleep(time))'",
             _ => null,

@@ -96,9 +96,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         var problem = use.Member.Name switch
         {
             _ when use.IsRecorded => "throws an exception; call it before or after the step",
-            "NewGuid" or "Random" =>
-                "changes the values that the workflow gets later, because a recorded step does not run "
-                    + "again; get the value before the step",
+            "NewGuid" or "Random" => "throws an exception; get the value before the step",
             "ContinueAsNew" =>
                 "is lost when the workflow continues, because a recorded step does not run again; call it "
                     + "after the step",
