@@ -27,6 +27,7 @@ internal static class Shop
             .AddFunction("shop/mail", MailAsync, f => f.OnMessage().Retry(attempts: 1))
             .AddFunction("shop/export", ExportAsync, f => f.Post())
             .AddWorkflow<string, string>("shop/approve", ApproveAsync)
+            .AddWorkflow<Account, Refund>("shop/refund", RefundAsync, f => f.Sensitive("iban"))
             .AddFunction("shop/report", ReportAsync, f => f.Timer("0 2 * * *").Reads("bill_{*}"));
 
     private static async Task<string> OrderAsync(string buyer, FunctionContext context)
@@ -63,4 +64,11 @@ internal static class Shop
     }
 
     private static Task ReportAsync(FunctionContext context) => Task.CompletedTask;
+
+    private static Task<Refund> RefundAsync(WorkflowContext flow, Account account) =>
+        Task.FromResult(new Refund($"{account.Name}: {account.Iban.Length} characters"));
+
+    private sealed record Account(string Name, string Iban);
+
+    private sealed record Refund(string Note);
 }

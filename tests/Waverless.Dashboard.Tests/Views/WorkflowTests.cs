@@ -36,4 +36,26 @@ public sealed class WorkflowTests(Site site)
         await tab.SeeAsync("milk: yes");
         tab.AssertCalm();
     }
+
+    [FullRunFact]
+    public async Task A_masked_field_is_not_sent_as_a_new_input()
+    {
+        using var input = new StringContent("""{"name":"ann","iban":"DE1234"}""");
+        using var started = await site.Client.PostAsync(
+            "_waverless/api/v1/workflows/shop/refund?id=refund-1",
+            input
+        );
+        started.EnsureSuccessStatusCode();
+
+        await using var tab = await site.OpenAsync("workflows?of=shop/refund&id=refund-1");
+        await tab.SeeAsync("ann: 6 characters");
+        await tab.Button("Run again from the start").ClickAsync();
+        await tab.Field("Input of the workflow").FillAsync("""{"name":"bob","iban":"***"}""");
+        await tab.SeeAsync("by the value of the sensitive field");
+        Assert.True(await tab.Button("Run again").IsDisabledAsync());
+        await tab.Field("Input of the workflow").FillAsync("""{"name":"bob","iban":"DE12345"}""");
+        await tab.Button("Run again").ClickAsync();
+        await tab.SeeAsync("bob: 7 characters");
+        tab.AssertCalm();
+    }
 }

@@ -29,6 +29,7 @@ const hasEnded = ({ state }: Workflow): boolean =>
   state !== 'running' && state !== 'needsAttention';
 
 const beatsPerReading = 1;
+const mask = '"***"';
 
 /** History of a workflow, with the actions that change it. */
 export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onDone: () => void }) {
@@ -245,6 +246,8 @@ function RunAgain(props: {
 }) {
   const recorded = JSON.stringify(props.input, null, 2) ?? '';
   const [input, setInput] = useState(recorded);
+  // The API masks sensitive fields. A changed input would replace their values by the mask.
+  const isMasked = input !== recorded && recorded.includes(mask) && input.includes(mask);
   const title = `Run again from ${props.step === 0 ? 'the start' : `step ${props.step}`}?`;
   return (
     <Dialog title={title} onClose={props.onClose} class="small">
@@ -269,9 +272,10 @@ function RunAgain(props: {
           value={input}
           onInput={(event) => setInput(event.currentTarget.value)}
         />
+        {isMasked && <p role="alert">Replace each {mask} by the value of the sensitive field.</p>}
         <div class="row end">
           <Button onClick={props.onClose}>Cancel</Button>
-          <Button type="submit" kind="danger">
+          <Button type="submit" kind="danger" disabled={isMasked}>
             Run again
           </Button>
         </div>
