@@ -33,7 +33,9 @@ internal static class WaitingNode
 
     /// <summary>Starts a node without workflows and timers.</summary>
     /// <param name="folder">Data folder.</param>
-    /// <param name="land">Called when a workflow has received its event, or a key triggers a function.</param>
+    /// <param name="land">
+    /// Called when a workflow has received its event, or a key triggers a function.
+    /// </param>
     public static Task<BenchmarkNode> StartAsync(string folder, Action land)
     {
         Func<FunctionContext, ValueTask<InvocationResult>> triggered = _ =>
@@ -59,7 +61,9 @@ internal static class WaitingNode
         );
     }
 
-    /// <summary>Starts the workflows, whose ids are their numbers, and returns when all of them wait.</summary>
+    /// <summary>
+    /// Starts the workflows, whose ids are their numbers, and returns when all of them wait.
+    /// </summary>
     public static async Task StartWorkflowsAsync(BenchmarkNode node)
     {
         var workflows = node.Services.GetRequiredService<IWorkflows>();

@@ -3,7 +3,9 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;
 
-/// <summary>Messages that reach a workflow before its start or after its end, or that it cannot read.</summary>
+/// <summary>
+/// Messages that reach a workflow before its start or after its end, or that it cannot read.
+/// </summary>
 public sealed class WorkflowOrderTests
 {
     private static readonly WorkflowOptions Tomorrow = new() { Delay = TimeSpan.FromDays(1) };

@@ -83,7 +83,9 @@ internal sealed record WorkflowInput(
             : null;
     }
 
-    /// <summary>Returns the id under which <see cref="JobRuns"/> reports the progress of a workflow.</summary>
+    /// <summary>
+    /// Returns the id under which <see cref="JobRuns"/> reports the progress of a workflow.
+    /// </summary>
     public static JobId SignalOf(string function, string id, PartitionId home) =>
         new($"{function}/{id}", home);
 

@@ -5,7 +5,9 @@ namespace Waverless.Runtime.Managed;
 public sealed partial class FunctionBuilder
 {
     /// <summary>Marks the function as a workflow, which messages start and continue.</summary>
-    /// <exception cref="ArgumentException">The function has a setting that workflows do not support.</exception>
+    /// <exception cref="ArgumentException">
+    /// The function has a setting that workflows do not support.
+    /// </exception>
     internal FunctionBuilder Workflow()
     {
         if (_formerNames.Count > 0)

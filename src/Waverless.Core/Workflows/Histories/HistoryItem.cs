@@ -64,7 +64,9 @@ internal enum HistoryKind : byte
 /// <param name="TimeMs">Time of the item in Unix milliseconds.</param>
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 {
-    /// <summary>Value of <see cref="Type"/> for a call that could not be sent. The data is the error.</summary>
+    /// <summary>
+    /// Value of <see cref="Type"/> for a call that could not be sent. The data is the error.
+    /// </summary>
     public const string Refused = "/refused";
 
     /// <summary>Name of the step or event.</summary>

@@ -18,7 +18,9 @@ internal sealed class WorkflowRecords(string function, string id)
     /// <summary>Prefix of the keys that store the status of workflows.</summary>
     public const string Prefix = "workflow/";
 
-    /// <summary>Size in bytes below which the last record is extended instead of adding another one.</summary>
+    /// <summary>
+    /// Size in bytes below which the last record is extended instead of adding another one.
+    /// </summary>
     private const int ExtendedBelow = 1024;
 
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes($"workflow-history/{function}/{id}/");

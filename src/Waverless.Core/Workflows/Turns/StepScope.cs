@@ -10,7 +10,9 @@ namespace Waverless.Workflows;
 /// is created on first use. Thread-safe.
 /// </summary>
 /// <param name="context">The invocation.</param>
-/// <param name="isOfStep">Whether the scope belongs to a step. Only steps can have a database transaction.</param>
+/// <param name="isOfStep">
+/// Whether the scope belongs to a step. Only steps can have a database transaction.
+/// </param>
 internal sealed class StepScope(FunctionContext context, bool isOfStep)
 {
     private static readonly AsyncLocal<StepScope?> Running = new();
@@ -54,11 +56,15 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
         }
     }
 
-    /// <summary>Returns the scope of the step that the calling code belongs to. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the scope of the step that the calling code belongs to. Null if there is none.
+    /// </summary>
     public static StepScope? Of(FunctionContext invocation) =>
         Running.Value is { } scope && scope.BelongsTo(invocation) ? scope : null;
 
-    /// <summary>Makes this the scope of the calling asynchronous method and of the code that it calls.</summary>
+    /// <summary>
+    /// Makes this the scope of the calling asynchronous method and of the code that it calls.
+    /// </summary>
     public void Enter() => Running.Value = this;
 
     /// <summary>

@@ -100,7 +100,9 @@ internal sealed partial class WorkflowRun
 
     /// <summary>Stops the workflow because its code does not match the recorded history.</summary>
     /// <param name="instead">Description of what the code does.</param>
-    /// <param name="recordedAt">Position of the item that the code should begin. Null for the next one.</param>
+    /// <param name="recordedAt">
+    /// Position of the item that the code should begin. Null for the next one.
+    /// </param>
     private void Diverge(string instead, int? recordedAt = null)
     {
         var steps = history.Take(_at).Where(item => item.IsStep).TakeLast(3);

@@ -86,7 +86,9 @@ internal sealed partial class WorkflowTurn
         return true;
     }
 
-    /// <summary>Adds the input of the workflow. Returns false if there is a workflow with the same id.</summary>
+    /// <summary>
+    /// Adds the input of the workflow. Returns false if there is a workflow with the same id.
+    /// </summary>
     private bool Start(List<HistoryItem> inputs)
     {
         if (HasStarted || _status.HasEnded)
