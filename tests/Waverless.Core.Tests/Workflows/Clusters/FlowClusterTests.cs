@@ -66,7 +66,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     {
         // Starts with the seed that found the defect when this test was written. The others run
         // only if a change of the code has changed what this seed does.
-        foreach (var seed in Enumerable.Range(1, DefectSeedsMax).Prepend(4))
+        foreach (var seed in Enumerable.Range(1, DefectSeedsMax).Prepend(2))
         {
             var lines = Disturbed(seed, hasDatabase: false, CommitMode.Immediate).Run();
             if (Difference(seed, lines, CommitMode.Immediate) is { } difference)
