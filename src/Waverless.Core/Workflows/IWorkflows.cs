@@ -122,6 +122,9 @@ public interface IWorkflows
     /// <param name="input">New input of the workflow. Null to keep the input.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or no such step.</returns>
+    /// <exception cref="ArgumentException">
+    /// Compensations have undone steps before the given one, or there is an input but no step.
+    /// </exception>
     /// <exception cref="KvWriteException">The store rejected the change.</exception>
     /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> RetryAsync(

@@ -105,7 +105,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var address = AddressOf(function);
         var records = new WorkflowRecords(address.Function, id);
         var history = await records.LoadAsync(ReaderOf(address, id), ct);
-        return WorkflowStep.Of(history.Concat(records.Waiting));
+        return WorkflowTimeline.Of(history.Concat(records.Waiting));
     }
 
     public async ValueTask<WorkflowPage> ListAsync(
@@ -155,6 +155,14 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         if (step is not { } number)
         {
+            if (input is not null)
+            {
+                throw new ArgumentException(
+                    "A new input needs a step from which the workflow runs again, such as 0.",
+                    nameof(input)
+                );
+            }
+
             return await SendAsync(Steer(function, id, WorkflowInputKind.Wake), ct);
         }
 
@@ -162,6 +170,20 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         if (steps is null or [] || (number != 0 && steps.All(known => known.Number != number)))
         {
             return false;
+        }
+
+        if (await FindAsync(function, id, ct) is { Undone: { } undone })
+        {
+            var first = steps
+                .FirstOrDefault(known => known.Number >= Math.Max(1, undone.First))
+                ?.Number;
+            if (number > first && number <= undone.Last)
+            {
+                throw new ArgumentException(
+                    $"The workflow '{id}' cannot run again from step {number}, because compensations have "
+                        + $"undone earlier steps. Retry from step {first} or an earlier one."
+                );
+            }
         }
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);

@@ -20,8 +20,8 @@ public sealed record Workflow
     public bool HasEnded => State >= WorkflowState.Succeeded;
 
     /// <summary>
-    /// Describes the workflow's pending waits, such as <c>event 'decision'</c>. Empty if the workflow has
-    /// ended.
+    /// Describes the workflow's pending waits, such as <c>wait for the event 'decision'</c>. Empty if
+    /// the workflow has ended.
     /// </summary>
     public IReadOnlyList<string> WaitsFor { get; init; } = [];
 
@@ -53,4 +53,12 @@ public sealed record Workflow
 
     /// <summary>Workflow that waits for the result. Null if there is none.</summary>
     internal ReplyAddress? Parent { get; init; }
+
+    /// <summary>Steps that compensations undo. Null if none have begun to run.</summary>
+    internal StepRange? Undone { get; init; }
 }
+
+/// <summary>Numbers of consecutive steps of a workflow.</summary>
+/// <param name="First">Number of the first step. 0 for the start of the workflow.</param>
+/// <param name="Last">Number of the last step.</param>
+internal readonly record struct StepRange(long First, long Last);

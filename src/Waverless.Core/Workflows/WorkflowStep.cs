@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Waverless.Workflows;
 
 /// <summary>A step or event in the history of a workflow. Immutable.</summary>
@@ -44,72 +42,4 @@ public sealed record WorkflowStep
 
     /// <summary>Result of the step. Empty if it has none.</summary>
     public ReadOnlyMemory<byte> Result { get; init; }
-
-    /// <summary>Converts the history items of a workflow to a list of steps and events.</summary>
-    internal static IReadOnlyList<WorkflowStep> Of(IEnumerable<HistoryItem> history)
-    {
-        var steps = new List<WorkflowStep>();
-        var places = new Dictionary<long, int>();
-        foreach (var item in history)
-        {
-            if (item.IsStep || item.Step == 0)
-            {
-                places[item.Step] = steps.Count;
-                steps.Add(Begun(item));
-            }
-            else if (places.TryGetValue(item.Step, out var place))
-            {
-                steps[place] = With(steps[place], item);
-            }
-        }
-
-        return steps;
-    }
-
-    private static WorkflowStep Begun(HistoryItem item) =>
-        new()
-        {
-            Number = item.Step,
-            Kind = item.Kind switch
-            {
-                HistoryKind.Started => "start",
-                HistoryKind.Raised => "event",
-                HistoryKind.Cancelled or HistoryKind.Abandoned => "cancel",
-                var other => other.ToString().ToLowerInvariant(),
-            },
-            Name = item.Name,
-            Child = item.Child,
-            StartedAt = Time(item.TimeMs),
-            EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
-            DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
-            Input = item.IsRefused ? default : item.Data,
-            Error = item.IsRefused ? Encoding.UTF8.GetString(item.Data.Span) : null,
-        };
-
-    private static WorkflowStep With(WorkflowStep step, HistoryItem item) =>
-        item.Kind switch
-        {
-            HistoryKind.Completed => step with
-            {
-                EndedAt = Time(item.TimeMs),
-                Error = null,
-                Result = item.Data,
-            },
-            HistoryKind.Failed => step with
-            {
-                EndedAt = Time(item.TimeMs),
-                FailedAttempts = step.FailedAttempts + 1,
-                Error = Encoding.UTF8.GetString(item.Data.Span),
-            },
-            HistoryKind.Retrying => step with
-            {
-                FailedAttempts = step.FailedAttempts + 1,
-                Error = Encoding.UTF8.GetString(item.Data.Span),
-                DueAt = Time(item.DueMs),
-            },
-            HistoryKind.Fired when step.Kind != "step" => step with { EndedAt = Time(item.TimeMs) },
-            _ => step,
-        };
-
-    private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
 }

@@ -86,6 +86,78 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
+    public async Task A_retried_wait_has_its_whole_timeout_again()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+                await context.WaitForEvent<string>("go", TimeSpan.FromDays(2)) ?? ""
+        );
+        var id = await flow.BeginAsync();
+        await flow.AdvanceAsync(TimeSpan.FromDays(3));
+
+        await flow.Workflows.RetryAsync(FlowHost.Function, id, 1, ct: Ct);
+        await flow.AdvanceAsync(TimeSpan.FromDays(1));
+        await flow.RaiseAsync(id, "go", "late");
+
+        Assert.Equal("\"late\"", await flow.ResultAsync(id));
+    }
+
+    [Fact]
+    public async Task A_retry_cannot_skip_steps_that_were_compensated()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+            {
+                await context.Step("check", () => Task.CompletedTask);
+                await context.Step("reserve", () => Task.FromResult(_runs++));
+                context.OnFailure(() => context.Step("release", () => Task.CompletedTask));
+                await context.Step(
+                    "pay",
+                    () => _runs < 2 ? throw new StepFailedException("no") : Task.CompletedTask
+                );
+                return "paid";
+            }
+        );
+        var id = await flow.BeginAsync();
+
+        var rejected = await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await flow.Workflows.RetryAsync(FlowHost.Function, id, 3, ct: Ct)
+        );
+        await flow.Workflows.RetryAsync(FlowHost.Function, id, 2, ct: Ct);
+        await flow.Host.RunUntilIdleAsync(Ct);
+
+        Assert.Contains("Retry from step 2", rejected.Message);
+        Assert.Equal("\"paid\"", await flow.ResultAsync(id));
+    }
+
+    [Fact]
+    public async Task The_history_shows_which_waits_have_ended()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+            {
+                await context.WaitForEvent("first");
+                await context.WaitForEvent("early");
+                return $"{await context.WaitForEvent<int>("number")}";
+            }
+        );
+        var id = await flow.BeginAsync();
+        foreach (var name in new[] { "early", "first", "number" })
+        {
+            await flow.RaiseAsync(id, name, "text");
+        }
+
+        async Task<IEnumerable<bool>> EndedAsync() =>
+            (await flow.Workflows.ReadHistoryAsync(FlowHost.Function, id, Ct))!
+                .Where(step => step.Kind == "wait")
+                .Select(step => step.EndedAt is not null);
+        Assert.Equal([true, true, false], await EndedAsync());
+        await flow.Workflows.CancelAsync(FlowHost.Function, id, Ct);
+        await flow.Host.RunUntilIdleAsync(Ct);
+        Assert.Equal([true, true, true], await EndedAsync());
+    }
+
+    [Fact]
     public async Task Ids_are_the_same_after_an_interrupted_first_step_and_differ_after_continuing_as_new()
     {
         var ids = new List<Guid>();

@@ -65,7 +65,8 @@ internal enum HistoryKind : byte
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 {
     /// <summary>
-    /// Value of <see cref="Type"/> for a call that could not be sent. The data is the error.
+    /// Value of <see cref="Type"/> for an event that the code could not read, and for a call that could not
+    /// be sent. The data of such a call is the error.
     /// </summary>
     public const string Refused = "/refused";
 

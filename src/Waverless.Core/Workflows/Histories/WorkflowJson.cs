@@ -30,6 +30,12 @@ internal static class WorkflowJson
                 json.WriteNumber("ended", ended.ToUnixTimeMilliseconds());
             }
 
+            if (workflow.Undone is { } undone)
+            {
+                json.WriteNumber("undoneFirst", undone.First);
+                json.WriteNumber("undoneLast", undone.Last);
+            }
+
             Write(json, "error", workflow.Error);
             Write(json, "parent", workflow.Parent?.ToString());
             if (workflow.WaitsFor.Count > 0)
@@ -73,6 +79,9 @@ internal static class WorkflowJson
                 CreatedAt = Time(json, "created") ?? default,
                 ChangedAt = Time(json, "changed") ?? default,
                 EndedAt = Time(json, "ended"),
+                Undone = json.TryGetProperty("undoneFirst", out var first)
+                    ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
+                    : null,
                 Error = Text(json, "error"),
                 Parent = Text(json, "parent") is { } parent
                     ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(parent))

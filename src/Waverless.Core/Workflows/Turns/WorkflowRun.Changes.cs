@@ -107,10 +107,11 @@ internal sealed partial class WorkflowRun
     {
         var steps = history.Take(_at).Where(item => item.IsStep).TakeLast(3);
         var before = string.Concat(steps.Select(step => $"{step}, "));
-        var recorded = history[recordedAt ?? _at] is { IsStep: true } item ? $"{item}" : "nothing";
+        var recorded = history[recordedAt ?? _at] is { IsStep: true } next ? $"{next}" : "nothing";
+        var number = history.Skip(_at).FirstOrDefault(item => item.IsStep)?.Step ?? _lastBegun;
         DivergedAt = _at;
         Trouble =
-            $"The code no longer matches the history at step {Steps + 1}. History: {before}{recorded}. "
+            $"The code no longer matches the history at step {number}. History: {before}{recorded}. "
             + $"Code: {before}{instead}."
             + (_undoing is null ? "" : $" The code failed: {WorkflowLimits.Cut(_undoing)}");
     }

@@ -34,6 +34,18 @@ internal sealed partial class WorkflowRun(
     private string? _undoing;
     private long _undoneFromBytes;
 
+    // Numbers of the latest step, and of the latest one when the code added its first compensation.
+    private long _lastBegun;
+    private long? _firstUndone;
+
+    /// <summary>Steps that compensations undo. Null if none have begun to run.</summary>
+    public StepRange? Undone { get; private set; }
+
+    /// <summary>
+    /// Earliest time of new steps in Unix milliseconds. After a retry, the last input can be days old.
+    /// </summary>
+    public long EarliestMs { get; set; }
+
     /// <summary>Steps and inputs so far.</summary>
     public List<HistoryItem> History => history;
 
@@ -190,7 +202,7 @@ internal sealed partial class WorkflowRun(
         var item = kind == HistoryKind.Change ? history.ElementAtOrDefault(_at) : SkipChanges();
         if (item is null)
         {
-            item = new HistoryItem(kind, LastStep + 1, NowMs) { Name = name };
+            item = new HistoryItem(kind, LastStep + 1, Math.Max(NowMs, EarliestMs)) { Name = name };
             item = create?.Invoke(item) ?? item;
             LastStep++;
             history.Add(item);
@@ -228,6 +240,7 @@ internal sealed partial class WorkflowRun(
     public void Compensate(Func<Task> undo)
     {
         DemandCurrent();
+        _firstUndone ??= _lastBegun;
         _compensations.Push(undo);
     }
 
@@ -236,7 +249,11 @@ internal sealed partial class WorkflowRun(
     {
         var item = history[_at++];
         Bytes += item.Bytes;
-        Steps += item.IsStep ? 1 : 0;
+        if (item.IsStep)
+        {
+            Steps++;
+            _lastBegun = item.Step;
+        }
     }
 
     private void Receive(HistoryItem item)
@@ -253,6 +270,10 @@ internal sealed partial class WorkflowRun(
                     if (waiting.Accepts(item))
                     {
                         End(waiting, item);
+                    }
+                    else
+                    {
+                        history[_at - 1] = item with { Type = HistoryItem.Refused };
                     }
                 }
                 else
@@ -347,6 +368,7 @@ internal sealed partial class WorkflowRun(
 
         _stopped = null;
         _undoing = error;
+        Undone = error is not null && _firstUndone is { } first ? new(first, _lastBegun) : null;
         _undoneFromBytes = Math.Max(Bytes, WorkflowLimits.HistoryBytesMax);
         while (error is not null && _compensations.TryPop(out var undo))
         {

@@ -193,6 +193,11 @@ internal sealed partial class WorkflowTurn
             .Where(item =>
                 item.Kind == HistoryKind.Raised || (!item.IsStep && steps.Contains(item.Step))
             );
+        if (input.Step == 0)
+        {
+            kept[0] = kept[0] with { TimeMs = NowMs };
+        }
+
         if (!Payload.IsEmpty)
         {
             kept[0] = kept[0] with { Data = Payload };

@@ -179,6 +179,7 @@ internal sealed partial class WorkflowTurn(
 
         loaded.Context.Turn = this;
         _run = loaded.Run;
+        _run.EarliestMs = input.Kind == WorkflowInputKind.Rewind ? NowMs : 0;
         _run.Advance();
         return loaded;
     }
@@ -241,7 +242,7 @@ internal sealed partial class WorkflowTurn(
     /// </summary>
     private void Conclude(bool isPaused)
     {
-        _status = _status with { Steps = _run.Steps };
+        _status = _status with { Steps = _run.Steps, Undone = _run.Undone };
         if (!_run.IsOver)
         {
             if (isPaused)

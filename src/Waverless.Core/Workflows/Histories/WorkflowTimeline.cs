@@ -1,0 +1,147 @@
+using System.Text;
+
+namespace Waverless.Workflows;
+
+/// <summary>Converts the history of a workflow to the steps and events that users see.</summary>
+internal sealed class WorkflowTimeline
+{
+    private readonly List<WorkflowStep> _steps = [];
+
+    // Positions in the list of all steps, and of the waits for events that have not ended.
+    private readonly Dictionary<long, int> _places = [];
+    private readonly List<(int Place, int After)> _waits = [];
+
+    // Number of events that no wait has received, by name.
+    private readonly Dictionary<string, int> _unread = new(StringComparer.Ordinal);
+    private int _inputs;
+    private bool _isCancelled;
+
+    /// <summary>Returns the steps and events of a history, in order.</summary>
+    public static IReadOnlyList<WorkflowStep> Of(IEnumerable<HistoryItem> history)
+    {
+        var timeline = new WorkflowTimeline();
+        foreach (var item in history)
+        {
+            timeline.Add(item);
+        }
+
+        return timeline._steps;
+    }
+
+    private void Add(HistoryItem item)
+    {
+        _inputs += item.IsStep ? 0 : 1;
+        if (item.IsStep || item.Step == 0)
+        {
+            EndWaits(item);
+            _places[item.Step] = _steps.Count;
+            _steps.Add(Begun(item));
+            if (item.Kind == HistoryKind.Wait)
+            {
+                BeginWait(item);
+            }
+        }
+        else if (_places.TryGetValue(item.Step, out var place))
+        {
+            _steps[place] = With(_steps[place], item);
+            _waits.RemoveAll(wait => wait.Place == place);
+        }
+    }
+
+    private void BeginWait(HistoryItem wait)
+    {
+        if (_unread.GetValueOrDefault(wait.Name) > 0)
+        {
+            _unread[wait.Name]--;
+            End(_steps.Count - 1, wait);
+        }
+        else
+        {
+            _waits.Add((_steps.Count - 1, _inputs));
+        }
+    }
+
+    /// <summary>Ends the steps that an event or a cancellation ends when the code runs.</summary>
+    private void EndWaits(HistoryItem input)
+    {
+        if (input is { Kind: HistoryKind.Raised, Type: not HistoryItem.Refused })
+        {
+            if (_waits.FindAll(wait => _steps[wait.Place].Name == input.Name) is [_, ..] waits)
+            {
+                var newest = waits.MaxBy(wait => wait.After);
+                _waits.Remove(newest);
+                End(newest.Place, input);
+            }
+            else
+            {
+                _unread[input.Name] = _unread.GetValueOrDefault(input.Name) + 1;
+            }
+        }
+        else if (input.Kind is HistoryKind.Cancelled or HistoryKind.Abandoned && !_isCancelled)
+        {
+            _isCancelled = true;
+            _waits.Clear();
+            for (var place = 0; place < _steps.Count; place++)
+            {
+                if (_steps[place] is { EndedAt: null, Kind: not "call" })
+                {
+                    End(place, input);
+                }
+            }
+        }
+    }
+
+    private void End(int place, HistoryItem cause) =>
+        _steps[place] = _steps[place] with { EndedAt = Time(cause.TimeMs) };
+
+    private static WorkflowStep Begun(HistoryItem item) =>
+        new()
+        {
+            Number = item.Step,
+            Kind = item.Kind switch
+            {
+                HistoryKind.Started => "start",
+                HistoryKind.Raised => "event",
+                HistoryKind.Cancelled or HistoryKind.Abandoned => "cancel",
+                var other => other.ToString().ToLowerInvariant(),
+            },
+            Name = item.Name,
+            Child = item.Child,
+            StartedAt = Time(item.TimeMs),
+            EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
+            DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
+            Input = item.IsRefused ? default : item.Data,
+            Error =
+                item.IsRefused ? Encoding.UTF8.GetString(item.Data.Span)
+                : item.Type == HistoryItem.Refused
+                    ? "The event was ignored, because its data is unreadable."
+                : null,
+        };
+
+    private static WorkflowStep With(WorkflowStep step, HistoryItem item) =>
+        item.Kind switch
+        {
+            HistoryKind.Completed => step with
+            {
+                EndedAt = Time(item.TimeMs),
+                Error = null,
+                Result = item.Data,
+            },
+            HistoryKind.Failed => step with
+            {
+                EndedAt = Time(item.TimeMs),
+                FailedAttempts = step.FailedAttempts + 1,
+                Error = Encoding.UTF8.GetString(item.Data.Span),
+            },
+            HistoryKind.Retrying => step with
+            {
+                FailedAttempts = step.FailedAttempts + 1,
+                Error = Encoding.UTF8.GetString(item.Data.Span),
+                DueAt = Time(item.DueMs),
+            },
+            HistoryKind.Fired when step.Kind != "step" => step with { EndedAt = Time(item.TimeMs) },
+            _ => step,
+        };
+
+    private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+}
