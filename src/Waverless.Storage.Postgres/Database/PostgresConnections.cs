@@ -51,6 +51,12 @@ internal sealed class PostgresConnections : IAsyncDisposable
             Default("Tcp Keepalive Interval", 1);
         }
 
+        if (!isOfFunctions)
+        {
+            // With the default of 8 KiB, loading a large partition needs many more system calls.
+            Default("Read Buffer Size", 256 * 1024);
+        }
+
         Default("Max Auto Prepare", 32);
         Default("Auto Prepare Min Usages", 2);
         Default("Host Recheck Seconds", 1);
