@@ -6,7 +6,7 @@ namespace Waverless.Storage.Engine;
 /// <summary>
 /// Runs the commits of one partition one after another. If the partition is idle, a commit runs on
 /// the caller's thread and completes synchronously. Otherwise it joins the next group, which one
-/// thread applies and writes. If commits are synced to disk, only the threads of WebAssembly guests
+/// thread applies and writes. If commits are synced to disk, only WebAssembly guests and workflows
 /// commit synchronously, because other callers can do other work while they wait. Thread-safe.
 /// </summary>
 internal sealed class PartitionSequencer(Partition partition, EngineContext context)
@@ -56,7 +56,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             if (
                 _busy
                 || context.SharedLog is not null
-                || (context.Sync && commit.GuestThreads is null)
+                || (context.Sync && commit is { GuestThreads: null, MayBlock: false })
             )
             {
                 if (_queue.Count >= context.Limits.PendingCommitsMax)

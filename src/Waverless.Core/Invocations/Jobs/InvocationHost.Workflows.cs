@@ -39,6 +39,7 @@ internal sealed partial class InvocationHost : IWorkflowHost
         var commit = batch.Commit;
         commit.Ownership = _call.Lane?.Inbox.Ownership;
         commit.Transaction = transaction;
+        commit.MayBlock = Thread.CurrentThread.IsThreadPoolThread;
         AppendClaims(commit);
         CommitResult result;
         try

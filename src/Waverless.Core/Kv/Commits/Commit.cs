@@ -100,6 +100,12 @@ public sealed partial class Commit
     /// </summary>
     internal Waverless.Concurrency.IGuestThreads? GuestThreads { get; set; }
 
+    /// <summary>
+    /// Whether the calling thread of the pool has nothing else to do until the commit has ended. The thread
+    /// then waits for the disk itself, which saves two switches between threads. Not encoded.
+    /// </summary>
+    internal bool MayBlock { get; set; }
+
     /// <summary>Id by which the store detects that a commit is repeated.</summary>
     public CommandId CommandId { get; private set; }
 
@@ -136,6 +142,7 @@ public sealed partial class Commit
         Transaction = null;
         Early = null;
         GuestThreads = null;
+        MayBlock = false;
     }
 
     /// <summary>Sets the command id, store time and catalog version.</summary>
