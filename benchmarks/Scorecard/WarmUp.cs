@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 
 namespace Scorecard;
 
@@ -9,16 +10,29 @@ namespace Scorecard;
 /// </summary>
 internal static class WarmUp
 {
-    private static readonly TimeSpan Time = TimeSpan.FromSeconds(3);
+    /// <summary>Number of methods per second below which the compilation counts as complete.</summary>
+    private const int QuietMethods = 20;
 
-    /// <summary>Runs both sides alternately for three seconds, at least once each.</summary>
+    private const int SecondsMin = 3;
+    private const int SecondsMax = 30;
+
+    /// <summary>Runs both sides alternately for 3 to 30 seconds, at least once each.</summary>
     public static async Task RunAsync(Func<Task> product, Func<Task> baseline)
     {
         var began = Stopwatch.GetTimestamp();
+        double Seconds() => Stopwatch.GetElapsedTime(began).TotalSeconds;
+        long compiled;
         do
         {
-            await product();
-            await baseline();
-        } while (Stopwatch.GetElapsedTime(began) < Time);
+            compiled = JitInfo.GetCompiledMethodCount();
+            var until = Seconds() + 1;
+            do
+            {
+                await product();
+                await baseline();
+            } while (Seconds() < until);
+
+            compiled = JitInfo.GetCompiledMethodCount() - compiled;
+        } while (Seconds() < (compiled < QuietMethods ? SecondsMin : SecondsMax));
     }
 }

@@ -45,8 +45,10 @@ internal static class WaitingNode
         };
         Func<WorkflowContext, int, Task> wait = async (flow, _) =>
         {
-            await flow.WaitForEvent("go", Week);
-            land();
+            while (await flow.WaitForEvent("go", Week) is not null)
+            {
+                land();
+            }
         };
         return BenchmarkNode.StartAsync(
             folder,

@@ -15,7 +15,7 @@ internal sealed class WaitingWorkflowsRow : IRow
     private const int Rounds = 31;
     private const int RoundWakes = 300;
 
-    // Shares no factor with the number of workflows, so that each is woken once, in a scattered order.
+    // Shares no factor with the number of workflows, so that all are woken in turn, in a scattered order.
     private const int Stride = 7_919;
 
     public string Name => "workflow-waiting";
@@ -66,12 +66,7 @@ internal sealed class WaitingWorkflowsRow : IRow
 
         Task<double> Wakes() => HopProbe.MedianAsync(RoundWakes, _ => probe.UntilLanded(Raise));
         Task<double> Hops() => HopProbe.MedianAsync(RoundWakes, index => probe.Hop(store, index));
-        for (var round = 0; round < Rounds; round++)
-        {
-            await Wakes();
-            await Hops();
-        }
-
+        await WarmUp.RunAsync(Wakes, Hops);
         return Line.From(
             "100,000 waiting workflows, wake one",
             "us",
