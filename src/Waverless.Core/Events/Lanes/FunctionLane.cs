@@ -112,25 +112,24 @@ internal sealed class FunctionLane : IDisposable
             return;
         }
 
-        var wake = false;
-        var wait = false;
-        var read = false;
+        var (isDue, wake, read) = (pending.State == EventState.Due, false, false);
+        bool isTaken;
         lock (_lock)
         {
-            if (pending.State == EventState.Due)
+            isTaken = isDue ? _postponed.AddRead(pending) : _queue.Committed(pending);
+            if (isTaken)
             {
-                wait = _postponed.AddRead(pending);
+                Inbox.Recovered(pending);
             }
-            else
+
+            if (!isDue)
             {
-                _queue.Committed(pending);
                 _arrivals++;
-                wake = NeedsDrain(returning: 0);
-                read = _reader.TryBegin();
+                (wake, read) = (NeedsDrain(returning: 0), _reader.TryBegin());
             }
         }
 
-        if (wait)
+        if (isDue && isTaken)
         {
             WaitUntilDue(pending, pending.Position.DueMs);
         }

@@ -81,15 +81,19 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// Adds an event that was just committed. Does nothing if memory is full, or if the event was
     /// read from disk before its commit was announced.
     /// </summary>
-    public void Committed(PendingEvent pending)
+    /// <returns>Whether the event was taken into memory.</returns>
+    public bool Committed(PendingEvent pending)
     {
         // If the event requests the key's old value, only the record on disk contains this value.
         var isWhole = (pending.Record.Flags & EventFlags.WantsOldValue) == 0;
         var hasRoom = Count < memoryMax && Bytes + pending.Bytes <= bytesMax;
-        if (_frontier.TryAdvance(pending.Position, hasRoom && isWhole))
+        var isTaken = _frontier.TryAdvance(pending.Position, hasRoom && isWhole);
+        if (isTaken)
         {
             Enqueue(pending);
         }
+
+        return isTaken;
     }
 
     /// <summary>

@@ -217,7 +217,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             return;
         }
 
-        if (operation.State != EventState.Delayed)
+        if (operation.State != EventState.Delayed && revision >= inbox.FirstLiveRevision)
         {
             inbox.Count(1);
         }

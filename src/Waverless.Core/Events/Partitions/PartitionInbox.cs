@@ -19,6 +19,7 @@ internal sealed class PartitionInbox : IDisposable
     private long _count;
     private volatile bool _isHeld;
     private ulong _firstLiveRevision = ulong.MaxValue;
+    private ulong _lastRecovered;
     private int _flushing;
     private int _willFlush;
     private int _isArmed;
@@ -48,8 +49,8 @@ internal sealed class PartitionInbox : IDisposable
     public bool IsQuiet => _lanes.Values.All(lane => lane.IsQuiet);
 
     /// <summary>
-    /// Revision number of the first commit with events in this process. Events with a lower
-    /// revision number were created by an earlier process.
+    /// Revision number from which events are counted when they are committed. Earlier events, usually
+    /// those of an earlier process, are counted when a lane takes them into memory.
     /// </summary>
     public ulong FirstLiveRevision => Volatile.Read(ref _firstLiveRevision);
 
@@ -85,7 +86,11 @@ internal sealed class PartitionInbox : IDisposable
     {
         if (_firstLiveRevision == ulong.MaxValue)
         {
-            Volatile.Write(ref _firstLiveRevision, revision);
+            lock (_countLock)
+            {
+                // A lane can read an event from disk before its commit is announced.
+                Volatile.Write(ref _firstLiveRevision, Math.Max(revision, _lastRecovered + 1));
+            }
         }
     }
 
@@ -106,14 +111,24 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Adds an event that was read from disk to the backlog, unless the event was already counted
+    /// Adds an event that a lane has taken into memory to the backlog, unless the event was already counted
     /// when it was committed.
     /// </summary>
     public void Recovered(PendingEvent pending)
     {
-        if (pending.Position.Revision < FirstLiveRevision)
+        var revision = pending.Position.Revision;
+        if (revision >= FirstLiveRevision)
         {
-            Count(1);
+            return;
+        }
+
+        lock (_countLock)
+        {
+            if (revision < _firstLiveRevision)
+            {
+                _lastRecovered = Math.Max(_lastRecovered, revision);
+                Count(1);
+            }
         }
     }
 

@@ -211,12 +211,13 @@ internal sealed class FlowClusterSimulation
         var quiet = 0;
         await _sim.UntilAsync(() =>
         {
-            var isEmpty = _sim
-                .Nodes.Values.SelectMany(node => node.Node.Events.Inboxes)
-                .SelectMany(inbox => inbox.Lanes)
-                .All(lane =>
-                    lane.IsQuiet && lane.Counts() is { Ready: 0, Postponed: 0, Delayed: 0 }
-                );
+            var isEmpty = _sim.Nodes.Values.All(node =>
+                RandomFlows.Apps.Keys.All(app => node.Node.Backlog.Of(app) == 0)
+                && node.Node.Events.Inboxes.SelectMany(inbox => inbox.Lanes)
+                    .All(lane =>
+                        lane.IsQuiet && lane.Counts() is { Ready: 0, Postponed: 0, Delayed: 0 }
+                    )
+            );
             quiet = isEmpty ? quiet + 1 : 0;
             return quiet > 100;
         });
