@@ -24,7 +24,10 @@ internal sealed class Commands(params (string Name, string Value)[] environment)
     /// <summary>Starts a command.</summary>
     /// <param name="folder">Working directory.</param>
     /// <param name="words">Program and arguments.</param>
-    /// <param name="output">Returns the output so far.</param>
+    /// <param name="output">
+    /// Returns the output so far. Standard error comes first, because the order in which lines of the two
+    /// streams arrive differs between runs.
+    /// </param>
     public Process Start(string folder, string[] words, out Func<string> output)
     {
         var start = new ProcessStartInfo(words[0], words[1..])
@@ -50,18 +53,18 @@ internal sealed class Commands(params (string Name, string Value)[] environment)
         start.Environment.Remove("ASPNETCORE_URLS");
         start.Environment.Remove("ASPNETCORE_ENVIRONMENT");
         start.Environment.Remove("DOTNET_ENVIRONMENT");
-        var said = new StringBuilder();
-        void Hear(object sender, DataReceivedEventArgs line)
+        var (errors, said) = (new StringBuilder(), new StringBuilder());
+        void Add(StringBuilder to, string? line)
         {
             lock (said)
             {
-                said.Append(line.Data).Append('\n');
+                to.Append(line).Append('\n');
             }
         }
 
         var process = new Process { StartInfo = start };
-        process.OutputDataReceived += Hear;
-        process.ErrorDataReceived += Hear;
+        process.OutputDataReceived += (_, line) => Add(said, line.Data);
+        process.ErrorDataReceived += (_, line) => Add(errors, line.Data);
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
@@ -69,7 +72,7 @@ internal sealed class Commands(params (string Name, string Value)[] environment)
         {
             lock (said)
             {
-                return said.ToString();
+                return $"{errors}{said}";
             }
         };
         return process;
