@@ -22,9 +22,6 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
     private ITransactionScope? _database;
     private bool _isReleased;
 
-    /// <summary>Whether code has requested services.</summary>
-    public bool IsUsed => _scope is not null;
-
     /// <summary>Database transaction of the step. Null if the step has not requested one.</summary>
     public ISharedTransaction? Transaction => _database?.Transaction;
 
