@@ -7,8 +7,8 @@ using Waverless.Generators.Writing;
 namespace Waverless.Generators;
 
 /// <summary>
-/// Generates the keys, JSON and indexes of types with <c>[Entity]</c>, and the members <c>KeyOf</c>
-/// and <c>By</c>.
+/// Generates the code for the keys, JSON serialization and indexes of each type with
+/// <c>[Entity]</c>, including the members <c>KeyOf</c> and <c>By</c>.
 /// </summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class EntityGenerator : IIncrementalGenerator

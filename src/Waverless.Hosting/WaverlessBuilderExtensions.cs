@@ -224,9 +224,10 @@ public static class WaverlessBuilderExtensions
     }
 
     /// <summary>
-    /// Converts the entities that earlier versions of the program have stored, in the background
-    /// after the host's start. The type must have a migration (<see cref="EntityMigration{T}"/>).
-    /// Also builds its new indexes, like <see cref="BuildIndexes"/>. Starts no functions.
+    /// Converts the entities that earlier versions of the program have stored. The conversion runs
+    /// in the background after the host starts, and triggers no functions. It also builds the
+    /// type's new indexes, like <see cref="BuildIndexes"/>. The type must have a migration
+    /// (<see cref="EntityMigration{T}"/>).
     /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="builder">The node's builder.</param>

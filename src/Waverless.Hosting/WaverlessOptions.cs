@@ -41,24 +41,24 @@ public sealed class WaverlessOptions
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Maximum number of waiting events of an app. When it is reached, calls from outside are
-    /// rejected.
+    /// Maximum number of waiting events of an app. At this limit, calls that do not come from a
+    /// function are rejected with <c>Overloaded</c>.
     /// </summary>
     /// <value>Default: 100,000. At least 1.</value>
     public long BacklogMax { get; set; } = 100_000;
 
     /// <summary>
-    /// Maximum number of timers that code can create in a partition. When it is reached, the host's
-    /// code gets the error <c>Overloaded</c>. Functions can create ten times as many timers and
-    /// then get <c>StorageFull</c>.
+    /// Number of timers in a partition at which host code can create no more timers and gets the
+    /// error <c>Overloaded</c>. The limit for functions is ten times this number. At that limit,
+    /// functions get the error <c>StorageFull</c>.
     /// </summary>
     /// <value>Default: 1,000,000. From 1 to 1,000,000,000.</value>
     public long TimersMax { get; set; } = 1_000_000;
 
     /// <summary>
-    /// Maximum number of delayed messages in a partition. When it is reached, the host's code gets
-    /// the error <c>Overloaded</c>. Functions can send ten times as many delayed messages and then
-    /// get <c>StorageFull</c>.
+    /// Number of delayed messages in a partition at which host code can send no more delayed
+    /// messages and gets the error <c>Overloaded</c>. The limit for functions is ten times this
+    /// number. At that limit, functions get the error <c>StorageFull</c>.
     /// </summary>
     /// <value>Default: 1,000,000. From 1 to 1,000,000,000.</value>
     public long DelayedMessagesMax { get; set; } = 1_000_000;
@@ -90,9 +90,9 @@ public sealed class WaverlessOptions
 
     /// <summary>
     /// Maximum size of an app's dead letters in bytes. Each dead letter counts as at least 1 KiB.
-    /// When the limit is reached, no dead letter is deleted. A function whose event then fails
-    /// permanently is suspended, and its events wait until dead letters are replayed, dropped or
-    /// expire.
+    /// Dead letters are never deleted to make room. If an event fails permanently at this limit,
+    /// its function is suspended. The function's events then wait until dead letters are replayed
+    /// or dropped, or until they expire.
     /// </summary>
     /// <value>Default: 1 GiB. From 1 MiB to 1 TiB.</value>
     public long DeadLetterBytesMax { get; set; } = 1L << 30;

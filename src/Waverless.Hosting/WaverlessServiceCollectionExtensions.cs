@@ -148,7 +148,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<AppVersions>();
         services.AddTransient<ITriggerSwitch>(provider =>
         {
-            // In a cluster, the switch applies to all nodes.
+            // In a cluster, triggers are paused and resumed on all nodes.
             var node = provider.GetRequiredService<Node>();
             return node.Cluster?.Triggers ?? (ITriggerSwitch)node.Triggers;
         });

@@ -20,12 +20,13 @@ public static class WaverlessWorkflowExtensions
     /// <param name="builder">The node's builder.</param>
     /// <param name="address">Address in the form <c>app/function</c>.</param>
     /// <param name="code">
-    /// Code of the workflow. It runs again from its start whenever it continues, so it must do everything
-    /// through its <see cref="WorkflowContext"/>.
+    /// Code of the workflow. The code runs again from its start whenever the workflow continues, so
+    /// it must perform all side effects through its <see cref="WorkflowContext"/>.
     /// </param>
     /// <param name="configure">
-    /// Sets keys, limits and further triggers. Each request, key or timer that starts the function starts a
-    /// workflow. Default: only <see cref="IWorkflows"/> and messages start it.
+    /// Sets keys, limits and further triggers. Each request, key change or timer that triggers the
+    /// function starts a workflow. Default: only <see cref="IWorkflows"/> and messages start a
+    /// workflow.
     /// </param>
     /// <exception cref="ArgumentException">The address or the configuration is invalid.</exception>
     [RequiresUnreferencedCode(Reflects)]

@@ -51,7 +51,9 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
     }
 
-    /// <summary>Moves the clock from one due time to the next.</summary>
+    /// <summary>
+    /// Advances the clock by a time span. Stops at each due time on the way and fires the timers.
+    /// </summary>
     public async Task AdvanceAsync(TimeSpan by, CancellationToken ct)
     {
         await _turn.EnterAsync(ct);
@@ -106,7 +108,7 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
     }
 
-    /// <summary>Waits for a call with a time limit.</summary>
+    /// <summary>Waits until a call has completed, at most for the test's time limit.</summary>
     /// <exception cref="TimeoutException">The call takes longer than the time limit.</exception>
     public async Task<T> WithinAsync<T>(Task<T> running, CancellationToken ct)
     {

@@ -8,7 +8,9 @@ using Waverless.Testing.Records;
 
 namespace Waverless.Testing;
 
-/// <summary>The clock and the records of one host that runs in a test.</summary>
+/// <summary>
+/// The clock and the recorded invocations and messages of one host that runs in a test.
+/// </summary>
 internal sealed class TestSession
 {
     private readonly Lock _lock = new();
@@ -49,8 +51,9 @@ internal sealed class TestSession
 }
 
 /// <summary>
-/// Lets the clock run at normal speed as soon as the host stops or is disposed, because a node waits
-/// for running functions with timeouts. Created after the node and therefore disposed before it.
+/// Lets the test clock run at normal speed as soon as the host stops or is disposed, so that the
+/// node's shutdown timeouts can expire. This service is created after the node and is therefore
+/// disposed before the node.
 /// </summary>
 internal sealed class TestShutdown : IHostedService, IDisposable
 {

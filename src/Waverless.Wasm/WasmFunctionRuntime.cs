@@ -48,8 +48,8 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     public bool Recognizes(AppPackage package) => package.Files.ContainsKey(Artifact);
 
     public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>
-        // A cached module is loaded on this thread, because that takes less time than switching to
-        // another one. Compiling takes milliseconds to seconds, so it runs in the thread pool.
+        // A cached module is loaded on this thread, because loading is faster than a thread switch.
+        // Compiling takes milliseconds to seconds, so it runs in the thread pool.
         Load(version, static (cache, wasm) => cache.Find(wasm))
         ?? await Task.Run(() => Load(version, static (cache, wasm) => cache.Compile(wasm))!, ct);
 
@@ -112,7 +112,8 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     }
 
     /// <summary>
-    /// Logs a warning for commands with <c>instance: reuse</c>, which earlier releases accepted.
+    /// Logs a warning if a function of a WASI command module declares <c>instance: reuse</c>, which
+    /// earlier releases accepted.
     /// </summary>
     private void WarnOfReuse(AppManifest manifest, ModuleBinding binding)
     {

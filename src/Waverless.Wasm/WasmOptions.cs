@@ -25,7 +25,8 @@ public sealed class WasmOptions
     public int MemoryKeptBytes { get; set; } = 4 << 20;
 
     /// <summary>
-    /// Maximum number of unused slots that keep the memory of the module that used them last.
+    /// Maximum number of unused slots in the instance pool that stay warm. A warm slot keeps the
+    /// memory of the module that used the slot last.
     /// </summary>
     /// <value>Default: 100.</value>
     [Range(0, 10_000)]

@@ -50,7 +50,9 @@ internal static class FunctionMethods
         );
     }
 
-    /// <summary>Rejects a request to a function's own route with another method.</summary>
+    /// <summary>
+    /// Rejects a request whose path matches a function's own route, but whose HTTP method does not.
+    /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="routes">Routes with the path of the request.</param>
     public static Task RefuseAsync(HttpContext context, IReadOnlyCollection<OwnRoute> routes) =>

@@ -7,7 +7,7 @@ using Waverless.Hosting.Views;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Routes to pause and resume the functions that events start, in the whole cluster or on one node.
+/// Routes to pause and resume event-triggered functions, in the whole cluster or on one node.
 /// </summary>
 internal sealed class TriggerRoutes(NodeAccess node)
 {

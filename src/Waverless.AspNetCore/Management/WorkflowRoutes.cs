@@ -133,8 +133,8 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Reads the body of a request. The store rejects payloads above its limit, and the server rejects much
-    /// longer bodies.
+    /// Reads the body of a request. The method needs no size check, because the web server limits
+    /// the size of requests and the store limits the size of payloads.
     /// </summary>
     /// <exception cref="ArgumentException">The body is neither JSON nor declared as binary.</exception>
     private static async Task<ReadOnlyMemory<byte>> BodyAsync(
@@ -153,7 +153,10 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         return body;
     }
 
-    /// <summary>Reports a typing error to the caller. The workflow would find it only later.</summary>
+    /// <summary>
+    /// Throws if the body is not valid JSON, so that the caller gets the error instead of the
+    /// workflow.
+    /// </summary>
     private static void DemandJson(ReadOnlySpan<byte> body)
     {
         var reader = new Utf8JsonReader(body);

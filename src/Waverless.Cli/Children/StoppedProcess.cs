@@ -4,8 +4,8 @@ using System.Globalization;
 namespace Waverless.Cli.Children;
 
 /// <summary>
-/// Suspends a process until the object is disposed. A shell process resumes it if this process ends
-/// for any other reason, so that no suspended process is left behind.
+/// Suspends another process until this object is disposed. If the current process ends first, a
+/// helper shell resumes the suspended process.
 /// </summary>
 internal sealed class StoppedProcess : IAsyncDisposable
 {

@@ -146,7 +146,8 @@ internal static class CaCommand
     }
 
     /// <summary>
-    /// Calls a function with the cluster's name, and reports an invalid name as a usage error.
+    /// Calls <paramref name="make"/> with the cluster's name, and reports an invalid name as a
+    /// usage error.
     /// </summary>
     private static T Named<T>(CommandRun run, Func<string, T> make)
     {

@@ -4,14 +4,14 @@ namespace Waverless.Cluster.Calls;
 internal static class CallLimits
 {
     /// <summary>
-    /// Maximum number of times a call is forwarded. It prevents endless forwarding when the nodes'
-    /// maps differ.
+    /// Maximum number of times a call is forwarded. Prevents endless forwarding when nodes disagree
+    /// about the owner of a partition.
     /// </summary>
     public const int HopsMax = 4;
 
     /// <summary>
-    /// Number of running invocations at which an owner counts as busy. Further events may then run
-    /// on other nodes.
+    /// Number of running invocations at which the node that owns a partition counts as busy.
+    /// Further events of the partition may then run on other nodes.
     /// </summary>
     public const int BusyAt = 16;
 
@@ -38,11 +38,15 @@ internal static class CallLimits
     /// </summary>
     public static readonly TimeSpan EventGrace = TimeSpan.FromSeconds(10);
 
-    /// <summary>Timeout of one request for the outcome of an overdue function.</summary>
+    /// <summary>
+    /// Timeout of one request for the outcome of a function that is still running after its
+    /// deadline.
+    /// </summary>
     public static readonly TimeSpan OutcomeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Time without a response after which a node that runs an overdue function counts as lost.
+    /// Time without a response after which a node counts as lost, while the node is still running a
+    /// function after the function's deadline.
     /// </summary>
     public static readonly TimeSpan OutcomeSilenceMax = TimeSpan.FromMinutes(1);
 }

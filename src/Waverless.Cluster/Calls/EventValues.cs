@@ -9,9 +9,9 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Reads the value of the key that triggered an event, so that it can be sent with the event to
-/// another node. Most functions that such events start read this value first, so this saves a round
-/// trip.
+/// Reads the value of the key that triggered an event, so that the value can be sent with the event
+/// to another node. This saves a round trip, because most key-triggered functions read the value
+/// first.
 /// </summary>
 /// <param name="engine">The node's local store.</param>
 /// <param name="homes">The owners of the partitions.</param>
@@ -74,8 +74,8 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
     }
 
     /// <summary>
-    /// Returns whether the value can be sent. It is not sent if the event already contains it
-    /// (<c>value: at_event</c>), or if the key belongs to another app.
+    /// Returns whether the value of an event's key can be sent with the event. False if the event
+    /// already contains the value (<c>value: at_event</c>), or if the key belongs to another app.
     /// </summary>
     private static bool Travels(EventRecord record) =>
         record.Kind == EventKind.KeySet

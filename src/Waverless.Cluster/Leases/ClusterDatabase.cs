@@ -21,7 +21,10 @@ internal sealed class ClusterDatabase
     /// </summary>
     public event Action<PartitionId, LogOutcome>? PartitionLost;
 
-    /// <summary>Returns the shared log in the form that the node's engine uses.</summary>
+    /// <summary>
+    /// Returns the <see cref="LogSource"/> through which the node's storage engine accesses the
+    /// shared log.
+    /// </summary>
     /// <param name="keepsScheduler">
     /// Whether continuations run on the caller's task scheduler. Required for simulations.
     /// </param>

@@ -32,7 +32,7 @@ internal sealed record LeaseParts
     /// <summary>Called when a partition has arrived from another node.</summary>
     public required Action<PartitionId> Arrived { get; init; }
 
-    /// <summary>Restarts everything that follows the cluster's metadata.</summary>
+    /// <summary>Restarts all loops that watch the cluster's metadata.</summary>
     public required MetadataRestartSignal Life { get; init; }
 
     /// <summary>Starts background work on the node's scheduler.</summary>

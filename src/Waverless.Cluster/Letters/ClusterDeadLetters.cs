@@ -46,7 +46,8 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     private IDeadLetters HomeOf(DeadLetterId id) => Of(cluster.Homes.HomeOf(id.Partition));
 
     /// <summary>
-    /// Asks all nodes that are present. The dead letters of absent nodes are missing in the result.
+    /// Sends a request to this node and to all other nodes that may respond. The result lacks the
+    /// dead letters of nodes that are down.
     /// </summary>
     private async ValueTask<(NodeId Node, T Answer)[]> AskAllAsync<T>(
         Func<NodeId, ValueTask<T>> ask

@@ -26,7 +26,10 @@ internal interface IMembershipOutput
     /// <summary>Called when a probe was answered, directly or through another node.</summary>
     void Probed(NodeId node, TimeSpan after, bool isDirect);
 
-    /// <summary>Called when this node has refuted a claim that it is suspected or out.</summary>
+    /// <summary>
+    /// Called when this node has refuted another node's report that this node is suspected or no
+    /// longer running.
+    /// </summary>
     void Objected(MemberRecord accusation);
 
     /// <summary>

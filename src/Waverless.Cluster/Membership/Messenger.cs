@@ -27,8 +27,8 @@ internal sealed class Messenger(
     /// <param name="kind">A constant of <see cref="ClusterMessages"/>.</param>
     /// <param name="message">The message without updates.</param>
     /// <param name="accused">
-    /// A claim about the receiver that it should refute (the buddy system of Lifeguard). Null if
-    /// there is none.
+    /// A record that reports the receiver as suspected or failed, so that the receiver can refute
+    /// it (the "buddy system" of the Lifeguard protocol). Null if there is none.
     /// </param>
     public void Send(
         NodeAddress to,
@@ -65,7 +65,7 @@ internal sealed class Messenger(
 
     public MembershipMessage Compose() => new(self.Record);
 
-    /// <summary>Sends the whole view, in several messages if necessary.</summary>
+    /// <summary>Sends this node's whole member list, in several messages if necessary.</summary>
     public void SendView(NodeAddress to, ushort kind)
     {
         var (news, loads) = (new List<MemberRecord>(), _loads);

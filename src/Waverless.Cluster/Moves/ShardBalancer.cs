@@ -133,9 +133,9 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
 }
 
 /// <summary>
-/// Distributes the shards over the nodes in service with the straw2 algorithm. A new node takes its
-/// share from all others, and the shards of a leaving node are distributed over all others. No
-/// other shards move.
+/// Distributes the shards over the nodes in service with the straw2 algorithm. A new node takes
+/// some shards from each existing node. The shards of a leaving node are distributed over the
+/// remaining nodes. No other shards move.
 /// </summary>
 internal static class TargetMap
 {

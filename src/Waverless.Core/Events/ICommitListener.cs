@@ -4,10 +4,11 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Receives committed events in memory, so that they start without a disk read. The engine calls
-/// the listener once per commit that contains events or completions, in revision order per
-/// partition. The call takes place before <c>CommitAsync</c> returns, and after the commit has
-/// reached the configured durability. Only engines with a shared log announce some events earlier.
+/// Receives committed events in memory, so that their functions start without a disk read. The
+/// engine calls the listener once per commit that contains events or completions, in revision order
+/// per partition. The call takes place before <c>CommitAsync</c> returns, and after the commit has
+/// reached the configured durability. As an exception, an engine with a shared log may pass some
+/// events to the listener earlier.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommitListener

@@ -47,8 +47,8 @@ internal sealed partial class LockLeases
             return;
         }
 
-        // Calculated before the request, so that the lease never expires later on this node than on
-        // the other node.
+        // The deadline is calculated before the request, so that the lease never expires later on
+        // this node than on the node that granted the lock.
         var deadlineMs = NowMs + (LeaseSeconds * 1_000L);
         var isHeld = await _remote!.RenewAsync(holder);
         if (isHeld == true)

@@ -54,7 +54,7 @@ internal sealed record NodeParts
 
     public required IMeterFactory Meters { get; init; }
 
-    /// <summary>The app labels of the node's metrics.</summary>
+    /// <summary>Limits how many apps and functions get their own label in the node's metrics.</summary>
     public MetricLabels Labels { get; } = new();
 
     public required ILoggerFactory Loggers { get; init; }

@@ -46,7 +46,7 @@ internal sealed record NodeSettings
     public TimeSpan CancelTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Time after which a warning is logged if a replaced version is still running.
+    /// Time after which a warning is logged if a replaced app version is still running.
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(30);
 }

@@ -46,7 +46,7 @@ public static class FunctionContextKeyExtensions
     /// <param name="placeholder">Name of the placeholder in the trigger's key pattern.</param>
     /// <param name="part">The parsed value if the method returns true.</param>
     /// <returns>
-    /// False if the invocation was not started by a key with this placeholder.
+    /// False if no key event started the invocation, or if the key's pattern lacks the placeholder.
     /// </returns>
     /// <exception cref="InvocationRefusedException">
     /// The value cannot be parsed (<c>BadPayload</c>).

@@ -8,7 +8,7 @@ namespace Waverless.Scheduling;
 /// <param name="Reason">The condition that no node meets. Null if there are matching nodes.</param>
 internal readonly record struct AffinityChoice(ClusterSnapshot? Cluster, string? Reason)
 {
-    /// <summary>Whether there are matching nodes.</summary>
+    /// <summary>Whether any node matches the function's affinity.</summary>
     [MemberNotNullWhen(true, nameof(Cluster))]
     [MemberNotNullWhen(false, nameof(Reason))]
     public bool IsAny => Cluster is not null;

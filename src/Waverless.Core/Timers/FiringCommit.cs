@@ -21,8 +21,8 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// <summary>Deletes an alarm that does not belong to the current state of its timer.</summary>
     public void Discard(byte[] timer, ulong? number, in ExpiringKey alarm)
     {
-        // The timer may be set again concurrently, to the same time. The condition then makes this
-        // commit fail, so that the new alarm is not deleted.
+        // The timer may be set again concurrently, to the same time. The condition below then makes
+        // this commit fail, so that the new alarm is not deleted.
         if (number is { } read)
         {
             Commit.RequireRevision(timer, read, KeyArea.System);
@@ -53,7 +53,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             return;
         }
 
-        // The event belongs to the function's present name, also if the timer has a former one.
+        // The event uses the function's current name, even if the timer refers to a former name.
         _function = function.Address.Function;
         Commit.RequireRevision(key, number, KeyArea.System);
         TakeOff(alarm);

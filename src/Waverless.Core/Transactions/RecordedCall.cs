@@ -26,9 +26,9 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Answer)
         new(hash, answer.Body.Length <= TransactionLimits.AnswerBytesMax ? answer : null);
 
     /// <summary>
-    /// Encodes the record: version (1 byte), flags (1 byte) and hash (32 bytes), then the
-    /// length-prefixed media type with the status and headers, which may be empty, and the body of
-    /// the result.
+    /// Encodes the record. Format: version (1 byte), flags (1 byte), hash (32 bytes), a
+    /// length-prefixed string, and the body of the result. The string contains the result's media
+    /// type, status and headers, and may be empty.
     /// </summary>
     public byte[] Encode()
     {

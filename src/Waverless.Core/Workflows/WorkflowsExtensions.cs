@@ -16,7 +16,7 @@ public static class WorkflowsExtensions
     /// <param name="input">Input of the workflow.</param>
     /// <param name="type">JSON metadata of the input.</param>
     /// <param name="options">Id and delay. Null for a new id and no delay.</param>
-    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <param name="ct">Cancels the operation, unless the commit has already started.</param>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
     /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
     public static ValueTask<string> StartAsync<T>(

@@ -38,8 +38,8 @@ internal static class FunctionName
         return words.ToString();
     }
 
-    // A word begins with a capital after a lower-case letter or a digit. Of several capitals, the
-    // last one begins a word if a lower-case letter follows.
+    // A word begins with a capital that follows a lower-case letter or a digit. In a sequence of
+    // capitals, the last capital begins a word if a lower-case letter follows it.
     private static bool BeginsWord(string name, int at) =>
         at > 0
         && char.IsUpper(name[at])

@@ -6,7 +6,7 @@ namespace Waverless.Hosting.Threads;
 /// <summary>Reports the number of guest threads and the length of their queue.</summary>
 internal static class ThreadMetrics
 {
-    /// <summary>Registers the metrics of a host's threads and returns the threads.</summary>
+    /// <summary>Registers gauges for the guest threads. Returns <paramref name="threads"/>.</summary>
     public static GuestThreads Observe(GuestThreads threads, IMeterFactory meters)
     {
         var meter = meters.Create(WaverlessTelemetry.MeterName);

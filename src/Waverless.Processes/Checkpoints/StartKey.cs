@@ -7,14 +7,15 @@ using Waverless.Processes.Starting;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Computes keys that identify everything that stored start files depend on, such as the program
-/// and the environment variables. Files that were created for one key must not be used for another.
+/// Computes cache keys for start files, which are stored to make an app's process start faster. A
+/// key covers everything that the files depend on, such as the program and the environment
+/// variables. Files that were created for one key must not be used for another.
 /// </summary>
 internal static class StartKey
 {
     private const int Chars = 16;
 
-    /// <summary>Environment variables with runtime options that affect the stored files.</summary>
+    /// <summary>Environment variables with runtime options that affect an app's start files.</summary>
     private static readonly string[] _options =
     [
         "JAVA_TOOL_OPTIONS",
@@ -23,7 +24,7 @@ internal static class StartKey
         "NODE_OPTIONS",
     ];
 
-    /// <summary>Returns the key of an app version on this node.</summary>
+    /// <summary>Returns the cache key for the start files of an app version on this node.</summary>
     /// <param name="version">Content hash of the package.</param>
     /// <param name="plan">Command that starts the app.</param>
     public static string Of(string version, StartPlan plan)
@@ -50,8 +51,8 @@ internal static class StartKey
     /// <inheritdoc cref="Of" path="/param"/>
     public static string Everywhere(string version, StartPlan plan)
     {
-        // A JVM uses another pointer size if its heap is large. By default, the heap is a quarter
-        // of the memory.
+        // A JVM does not compress pointers if its heap is 32 GiB or larger. By default, the heap is
+        // a quarter of the memory.
         var isLarge = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >= 128L << 30;
         string?[] parts =
         [

@@ -12,7 +12,7 @@ namespace Waverless.Processes.Connections;
 /// </summary>
 internal sealed class ProcessConnection : IDisposable
 {
-    /// <summary>Number of running calls up to which each frame is sent immediately.</summary>
+    /// <summary>Frames are sent immediately while at most this number of calls are running.</summary>
     private const int FewCalls = 4;
 
     private readonly ConcurrentDictionary<ulong, ProcessCall> _calls = new();
@@ -170,7 +170,8 @@ internal sealed class ProcessConnection : IDisposable
     }
 
     /// <summary>
-    /// Sends a frame. Returns false if the frame is too long or the process does not support it.
+    /// Sends a frame. Returns false if the frame is too long or the process does not support the
+    /// frame's type.
     /// </summary>
     public bool Send(Frame frame) =>
         _channel.Write(frame, isOneOfMany: Volatile.Read(ref _running) > FewCalls);

@@ -15,7 +15,8 @@ namespace Waverless.Processes.Connections;
 /// Functions in the manifest that the node calls through the protocol.
 /// </param>
 /// <param name="NeedsEndpoint">
-/// Whether the process must have an HTTP server for other functions.
+/// Whether the process must run an HTTP server, because some functions receive their requests
+/// directly through HTTP.
 /// </param>
 internal sealed record ProcessHandshake(
     string App,

@@ -73,7 +73,7 @@ internal sealed class OriginalChannel(
             case Frame.BodyOneofCase.Cancel:
                 return false;
             default:
-                // The library needs no welcome frame.
+                // The original Java library needs no welcome frame.
                 return true;
         }
     }

@@ -6,15 +6,17 @@ using Waverless.Kv.Logs;
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>
-/// Passes the records of a binary <c>COPY</c> of keys and values to a log reader. Further data is
-/// received while the log reader writes, which makes large partitions available sooner than
-/// Npgsql's exporter.
+/// Passes the records of a binary <c>COPY</c> of keys and values to a log reader. Unlike Npgsql's
+/// binary exporter, this class receives further data while the log reader stores the records. Large
+/// partitions therefore load faster.
 /// </summary>
 internal static class CopyReader
 {
     private const int SegmentBytes = 1024 * 1024;
 
-    /// <summary>Maximum size of data that was received and is not yet written.</summary>
+    /// <summary>
+    /// Maximum number of received bytes that have not yet been passed to the log reader.
+    /// </summary>
     private const int AheadBytesMax = 8 * SegmentBytes;
 
     private const int FlushBytes = SegmentBytes / 8;

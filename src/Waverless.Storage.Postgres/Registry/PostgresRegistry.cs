@@ -14,8 +14,9 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
         IAsyncDisposable
 {
     /// <summary>
-    /// Time after which a renewal is repeated on another connection. The first connection is not
-    /// cancelled, because its server may be waiting for a standby.
+    /// Time without a response after which the renewal of the node's registration is repeated on
+    /// another connection. The first attempt is not cancelled, because its server may be waiting
+    /// for a standby.
     /// </summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 

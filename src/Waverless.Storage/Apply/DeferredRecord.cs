@@ -16,8 +16,8 @@ internal static class DeferredRecord
     private const int ValueBytes = 3 * sizeof(long);
 
     /// <summary>
-    /// Reads the stored counts. If the store has none, because an earlier version wrote it, the
-    /// method counts the records.
+    /// Reads a partition's stored numbers of timers, delayed messages and idempotency keys. Counts
+    /// the records instead if an earlier version wrote the store without these numbers.
     /// </summary>
     public static DeferredCounts Load(IKeyspaceView keyspace, PartitionKeys keys)
     {
@@ -39,7 +39,10 @@ internal static class DeferredRecord
             )
             : null;
 
-    /// <summary>Adds the counts to a batch.</summary>
+    /// <summary>
+    /// Adds the record with the numbers of timers, delayed messages and idempotency keys to a
+    /// batch.
+    /// </summary>
     public static void Write(RecordBatch batch, PartitionKeys keys, in DeferredCounts counts)
     {
         keys.Prefix(
@@ -51,7 +54,10 @@ internal static class DeferredRecord
         BinaryPrimitives.WriteInt64LittleEndian(value[(2 * sizeof(long))..], counts.Keys);
     }
 
-    /// <summary>Returns the counts that a single value contributes, according to its key.</summary>
+    /// <summary>
+    /// Returns a count of one timer or one idempotency key if the key belongs to such a record.
+    /// Otherwise all counts are 0.
+    /// </summary>
     public static DeferredCounts OfValue(KeyArea area, ReadOnlySpan<byte> key) =>
         area != KeyArea.System ? default
         : TimerKeys.IsTimer(key) ? new(1, 0)
@@ -59,7 +65,8 @@ internal static class DeferredRecord
         : default;
 
     /// <summary>
-    /// Returns the counts that a single event contributes, according to its key without the prefix.
+    /// Returns a count of one delayed message if an event's key (without the partition prefix)
+    /// marks the event as delayed. Otherwise all counts are 0.
     /// </summary>
     public static DeferredCounts OfEvent(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && key[0] == (byte)EventState.Delayed ? new(0, 1) : default;

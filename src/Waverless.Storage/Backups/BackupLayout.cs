@@ -21,7 +21,8 @@ internal static class BackupLayout
     public static string Partial(string backup) => backup + ".partial";
 
     /// <summary>
-    /// Returns the folder of the store's checkpoint (hard links) from which a backup copies.
+    /// Returns the folder of the checkpoint that a backup copies. The checkpoint consists of hard
+    /// links to the store's files.
     /// </summary>
     public static string Checkpoint(string store) => store + ".checkpoint";
 

@@ -57,15 +57,17 @@ internal static class RestoreStamp
     }
 
     /// <summary>
-    /// Clears the change log of a partition and restarts it with an empty commit above the gap.
-    /// Revisions from before the gap are rejected, so their changes are not needed.
+    /// Clears the change log of a partition and restarts it with an empty commit whose revision
+    /// number is above all numbers that may have been issued. Earlier revisions are rejected
+    /// afterwards, so their changes are not needed.
     /// </summary>
     /// <param name="batch">Receives the records.</param>
     /// <param name="keys">Keys of the partition.</param>
     /// <param name="keyspace">The store.</param>
     /// <param name="now">Current time.</param>
     /// <param name="known">
-    /// Highest revision that is known to have been issued. 0 if the store contains it.
+    /// Highest revision number that is known to have been issued. 0 to use the store's last
+    /// revision.
     /// </param>
     /// <returns>The revision of the empty commit.</returns>
     public static ulong Jump(

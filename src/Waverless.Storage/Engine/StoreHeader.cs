@@ -13,8 +13,8 @@ internal static class StoreHeader
     /// <summary>
     /// Format that this version writes, and the newest format that it can read. Format 2 added
     /// deadlines of values and internal records of the platform. Format 3 added counts of timers
-    /// and delayed messages, which are computed when an older partition is opened. Format 4 added
-    /// the writer to the change log. Data of older formats stays valid.
+    /// and delayed messages, which are computed when an older partition is opened. Since format 4,
+    /// the change log records which invocation made a commit. Data of older formats stays valid.
     /// </summary>
     public const uint FormatVersion = 4;
 

@@ -11,7 +11,9 @@ namespace Waverless.Storage.Keyspaces;
 /// </summary>
 internal static class RangeDeletions
 {
-    /// <summary>Returns whether a key cannot be covered by a range deletion.</summary>
+    /// <summary>
+    /// Returns whether a read of a key can ignore range deletions, because none can cover the key.
+    /// </summary>
     /// <param name="key">Full key, including the partition number.</param>
     /// <param name="reusedMax">
     /// Highest partition number that may have been issued twice. 0 if there is none.

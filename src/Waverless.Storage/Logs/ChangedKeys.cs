@@ -29,7 +29,9 @@ internal sealed class ChangedKeys
     /// <summary>Adds the keys and ranges of a batch.</summary>
     public void Add(RecordBatch batch) => Add(batch.Read());
 
-    /// <summary>Adds the keys and ranges of the remaining records of a reader.</summary>
+    /// <summary>
+    /// Reads all remaining records from a reader and adds their keys and deleted ranges.
+    /// </summary>
     public void Add(RecordReader reader)
     {
         lock (_gate)
@@ -50,7 +52,9 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>Adds the changes of an earlier period whose checkpoint failed.</summary>
+    /// <summary>
+    /// Adds earlier changes back after the checkpoint that should have stored them has failed.
+    /// </summary>
     public void AddEarlier(ChangedKeys earlier)
     {
         lock (_gate)

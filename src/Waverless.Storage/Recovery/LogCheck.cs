@@ -9,7 +9,9 @@ namespace Waverless.Storage.Recovery;
 /// </summary>
 internal static class LogCheck
 {
-    /// <summary>Returns the damage of a log. Null if the log is complete.</summary>
+    /// <summary>
+    /// Checks a store's write-ahead log and describes any damage. Null if the log is complete.
+    /// </summary>
     /// <param name="folder">Folder of the store. No engine may have it open.</param>
     /// <param name="extent">Expected extent of the log.</param>
     /// <param name="listsLost">Whether to determine the lost revisions.</param>

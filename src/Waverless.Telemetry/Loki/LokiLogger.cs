@@ -79,7 +79,7 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
     }
 
     /// <summary>
-    /// Returns the id of the invocation and the function's message without the id as a prefix.
+    /// Extracts the invocation id and the function's own message from the state of a log entry.
     /// </summary>
     private static (ulong? Invocation, string? Message) WordsOf<TState>(TState state)
     {

@@ -53,7 +53,10 @@ internal static class NodeMeters
     private static bool IsOfFunctions(Instrument instrument) =>
         instrument.Name is WaverlessTelemetry.InvocationDuration or WaverlessTelemetry.Invocations;
 
-    /// <summary>Returns whether no metric of a meter has the labels app and function.</summary>
+    /// <summary>
+    /// Returns whether a meter has only node-wide metrics, without the labels <c>app</c> and
+    /// <c>function</c>.
+    /// </summary>
     private static bool IsOfNode(Meter meter) =>
         meter.Name is WaverlessTelemetry.StorageMeterName or WaverlessTelemetry.TransportMeterName;
 }

@@ -56,8 +56,8 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
     }
 
     /// <summary>
-    /// Moves the clock to the next time at which a timer is due, but not beyond a limit. Returns
-    /// false if no timer is due until then.
+    /// Moves the clock to the next time at which a timer is due. Returns false, without moving the
+    /// clock, if no timer is due at or before <paramref name="limit"/>.
     /// </summary>
     public bool TryMoveToNext(DateTimeOffset limit)
     {
@@ -195,7 +195,9 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
         }
     }
 
-    /// <summary>Runs work on another thread, and counts it until it has ended.</summary>
+    /// <summary>
+    /// Runs work on the thread pool. The node counts as busy until the work has ended.
+    /// </summary>
     private void RunSoon(Action work)
     {
         activity.Enter();

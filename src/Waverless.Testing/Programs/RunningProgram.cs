@@ -7,15 +7,16 @@ namespace Waverless.Testing.Programs;
 
 /// <summary>
 /// Runs the entry point of an application in the process of the test, and changes the services of
-/// the host that it builds. The libraries of .NET announce each host with a diagnostic event, which
-/// <c>WebApplicationFactory</c> uses too.
+/// the host that the application builds. Like <c>WebApplicationFactory</c>, this class finds the
+/// host through the diagnostic events that .NET raises when a host is built.
 /// </summary>
 internal sealed class RunningProgram
     : IObserver<DiagnosticListener>,
         IObserver<KeyValuePair<string, object?>>,
         IDisposable
 {
-    // Several programs can run at the same time. Each one receives only the events of its own code.
+    // Several programs can run at the same time. Each program handles only the diagnostic events
+    // that its own code raises.
     private static readonly AsyncLocal<RunningProgram?> _current = new();
 
     private readonly Assembly _assembly;

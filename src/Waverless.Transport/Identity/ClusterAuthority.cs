@@ -16,8 +16,9 @@ public sealed class ClusterAuthority : IDisposable
     public static readonly TimeSpan Backdating = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Period by which the authority's own certificate is backdated. It is longer, because this
-    /// certificate must become valid before the certificates that it signs.
+    /// Period by which the authority's own certificate is backdated. It is longer than
+    /// <see cref="Backdating"/>, because this certificate must become valid before the certificates
+    /// that it signs.
     /// </summary>
     private static readonly TimeSpan OwnBackdating = 7 * Backdating;
 

@@ -1,8 +1,8 @@
 namespace Waverless.Wasm.Engine;
 
 /// <summary>
-/// Indicates to the ticker whether a guest context is running. Each context has its own counter, so
-/// that starting a guest writes to no shared memory.
+/// Indicates to the <see cref="EpochTicker"/> whether a guest context is running. Each context has
+/// its own counter, so that starting a guest does not write to shared memory.
 /// </summary>
 internal sealed class GuestActivity
 {
@@ -15,7 +15,7 @@ internal sealed class GuestActivity
 
     /// <summary>
     /// Marks the guest as running. The increment is a full memory barrier, so that the caller then
-    /// sees whether the ticker is sleeping.
+    /// sees whether the <see cref="EpochTicker"/> is sleeping.
     /// </summary>
     internal void Begin() => Interlocked.Increment(ref _turns);
 

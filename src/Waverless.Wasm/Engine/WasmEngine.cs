@@ -6,8 +6,8 @@ namespace Waverless.Wasm.Engine;
 
 /// <summary>
 /// The Wasmtime engine that all hosts in the process share. It is reference-counted, and the last
-/// release frees its address space. Modules and stores keep the native data that they need alive
-/// themselves.
+/// release frees its address space. Modules and stores hold their own references to the native data
+/// that they need.
 /// </summary>
 internal sealed class WasmEngine
 {
@@ -60,7 +60,8 @@ internal sealed class WasmEngine
     }
 
     /// <summary>
-    /// Creates a separate engine, for testing a pool plan. The caller must release it once.
+    /// Creates a separate engine with the given instance pool settings, for tests. The caller must
+    /// release the engine once.
     /// </summary>
     internal static WasmEngine Create(
         WasmOptions options,

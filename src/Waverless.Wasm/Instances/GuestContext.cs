@@ -62,7 +62,7 @@ internal sealed unsafe class GuestContext : IDisposable
     internal GuestDescriptors Descriptors { get; } = new();
 
     /// <summary>
-    /// Current position in the standard input of a command. Null before the first read.
+    /// Current position in the standard input of a WASI command. Null before the first read.
     /// </summary>
     internal SequencePosition? InputPosition { get; set; }
 
@@ -151,8 +151,8 @@ internal sealed unsafe class GuestContext : IDisposable
     }
 
     /// <summary>
-    /// Called at the beginning of each host call. Finds the memory if a module's start function
-    /// makes a call before the memory has been set.
+    /// Called at the beginning of each host call. Looks up the guest's exported memory if it is not
+    /// set yet, which happens when a module's start function makes a host call.
     /// </summary>
     internal void EnterHost(nint caller, nint context)
     {
@@ -256,7 +256,7 @@ internal sealed unsafe class GuestContext : IDisposable
     }
 
     /// <summary>
-    /// Resets the state after the guest has ended by <c>proc_exit</c> or by a trap, so that a new
+    /// Resets the context after the guest has called <c>proc_exit</c> or has trapped, so that a new
     /// instance can run the invocation. Returns false if a host function or the deadline has ended
     /// the guest.
     /// </summary>
@@ -272,7 +272,9 @@ internal sealed unsafe class GuestContext : IDisposable
         return true;
     }
 
-    /// <summary>Records a failure whose exception has no readable message.</summary>
+    /// <summary>
+    /// Records a failed host call with a generic message. Used if <see cref="Fail"/> itself throws.
+    /// </summary>
     internal void FailWithoutReason()
     {
         (_failureStatus, _failureMessage) = (InvocationStatus.Failed, "A host call failed.");

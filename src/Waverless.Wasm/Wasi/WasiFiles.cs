@@ -281,8 +281,8 @@ internal static class WasiFiles
     }
 
     /// <summary>
-    /// Returns a path in the folder with the app's files. Null if the path is outside of this
-    /// folder.
+    /// Resolves a path relative to a folder. Null if the result is outside the root folder of the
+    /// app's files.
     /// </summary>
     private static string? Join(string folder, string path)
     {

@@ -56,8 +56,9 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
         });
 
     /// <summary>
-    /// Like <see cref="Answered"/>, but rejects keys outside their assigned partition. Used for
-    /// changes.
+    /// Returns a request handler for an endpoint that changes a key. Works like
+    /// <see cref="Answered"/>, but rejects a request that names a partition to which the key does
+    /// not belong.
     /// </summary>
     public static RequestDelegate Changed(
         NodeAccess node,
@@ -77,7 +78,8 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
         );
 
     /// <summary>
-    /// Returns the place of the key. Null if the app has no partition with the requested number.
+    /// Returns the key together with its partition. Null if the app has no partition with the
+    /// requested number.
     /// </summary>
     private static KeyPlace? Of(IQueryCollection query, DeployedApp app, byte[] key)
     {

@@ -21,7 +21,8 @@ internal sealed record RunCost(double CpuSeconds, double GigabyteSeconds, double
             );
 
     /// <summary>
-    /// Returns the cost-performance (higher is better). Null if the cost or the latency is 0.
+    /// Returns the cost-performance ratio: 1 / (cost per 1,000 calls * mean latency in seconds).
+    /// Higher is better. Null if the cost or the latency is 0.
     /// </summary>
     public double? PerformanceAt(double meanMs) =>
         PerThousand * meanMs is > 0 and var product ? 1_000 / product : null;

@@ -1,6 +1,6 @@
 namespace Waverless.Cli.Dev.Apps;
 
-/// <summary>Watches files and queues the apps that changed files belong to.</summary>
+/// <summary>Watches the files of apps and queues an app when one of its files changes.</summary>
 internal sealed class AppWatcher : IDisposable
 {
     private readonly FileSystemWatcher _files;

@@ -97,7 +97,10 @@ internal sealed class ShapedLink(NetworkLimits limits, TimeProvider time)
         }
     }
 
-    /// <summary>Uses a timer, because <c>Task.Delay</c> drops fractions of a millisecond.</summary>
+    /// <summary>
+    /// Waits until a timestamp. Uses a timer, because <c>Task.Delay</c> drops fractions of a
+    /// millisecond.
+    /// </summary>
     private async Task WaitUntilAsync(long timestamp, CancellationToken ct)
     {
         while (time.GetElapsedTime(time.GetTimestamp(), timestamp) is { Ticks: > 0 } left)

@@ -18,15 +18,15 @@ internal sealed record StoreLoss(string Code, string Text)
         + " lost permanently, run 'waverless repair --anew' with the data folder first.";
 
     /// <summary>
-    /// Whether the host may accept the loss. False if the store would issue revisions again that it
-    /// has already issued. Other nodes would then ignore its messages as duplicates.
+    /// Whether the host may accept the data loss. False if the store would reuse revision numbers,
+    /// because other nodes would then ignore this node's messages as duplicates.
     /// </summary>
     public bool CanBeAccepted { get; init; } = true;
 
     /// <summary>Compares the node's store with the node's record in the metadata.</summary>
     /// <param name="self">The node.</param>
     /// <param name="notes">The data that the node stores about itself.</param>
-    /// <param name="map">The cluster's map.</param>
+    /// <param name="map">The assignment of shards to nodes.</param>
     /// <param name="entry">The node's record in the metadata. Null if there is none.</param>
     /// <param name="wasHere">
     /// Whether the node is known to have been in service before, even if its store has no record of

@@ -21,7 +21,10 @@ public class AppRejectedException : Exception
     )
         : this(app, code, [.. reasons], inner) { }
 
-    /// <summary>Creates the exception for a subject other than an app.</summary>
+    /// <summary>
+    /// Creates the exception with a message that begins with <paramref name="subject"/> instead of
+    /// the name of an app.
+    /// </summary>
     private protected AppRejectedException(
         string subject,
         AppRejectionCode code,

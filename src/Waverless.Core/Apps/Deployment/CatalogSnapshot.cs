@@ -4,8 +4,8 @@ namespace Waverless.Apps;
 
 /// <summary>
 /// An immutable snapshot of all deployed apps. Each operation reads the catalog's current snapshot
-/// once. Creating the next snapshot rebuilds only the changed parts, because a deployment adds to
-/// the app's cold start time.
+/// once. A deployment rebuilds only the changed parts of the snapshot, because the time for a
+/// deployment is part of an app's cold start.
 /// </summary>
 internal sealed class CatalogSnapshot
 {

@@ -7,11 +7,11 @@ namespace Waverless.Apps.Packaging;
 /// Formats a manifest as text for the package hash. Settings appear in a fixed order, one per line.
 /// </summary>
 /// <remarks>
-/// A setting that was introduced later is included only if it is set, so that existing packages
+/// Settings that newer releases added are included only if they are set, so that existing packages
 /// keep their hash. For the same reason, the text never includes <c>idempotent</c>, <c>retry</c>,
 /// <c>batch</c>, <c>history</c>, <c>quota</c>, <c>scheduler</c> or <c>answer</c>. Apps with a
-/// manifest file get a new hash when these settings change, because the hash includes the file.
-/// Apps of .NET delegates do not.
+/// manifest file still get a new hash when these settings change, because the hash includes the
+/// file. Apps that consist of .NET delegates keep their hash.
 /// </remarks>
 internal static class ManifestText
 {

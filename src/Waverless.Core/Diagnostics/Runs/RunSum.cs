@@ -19,9 +19,7 @@ internal sealed class RunSum
     /// <summary>Whether the durations of the invocations are known.</summary>
     public bool HasTimes { get; private set; }
 
-    /// <summary>
-    /// Adds invocations whose duration in microseconds belongs to a histogram bucket.
-    /// </summary>
+    /// <summary>Adds a number of invocations to one bucket of the duration histogram.</summary>
     public void AddTimes(int bucket, long count)
     {
         _buckets[bucket] += count;
@@ -36,7 +34,7 @@ internal sealed class RunSum
         ColdStarts += coldStarts;
     }
 
-    /// <summary>Adds counts. Durations in an invalid format are ignored.</summary>
+    /// <summary>Adds invocation counts to the sum. Malformed histogram data is ignored.</summary>
     public void Add(in RunCounts counts)
     {
         Invocations += counts.Invocations;

@@ -1,8 +1,9 @@
 namespace Waverless.Diagnostics.Runs;
 
 /// <summary>
-/// Time series of the last day: short steps for the last hour, and long steps for the whole day.
-/// Steps in which no invocation ended are omitted. Not thread-safe.
+/// Time series of invocation counts in two resolutions: short intervals (steps) for the last hour,
+/// and long intervals for the last day. Intervals in which no invocation ended are omitted. Not
+/// thread-safe.
 /// </summary>
 internal sealed class RunTimeSeries
 {
@@ -28,7 +29,10 @@ internal sealed class RunTimeSeries
         _long = step with { Start = start };
     }
 
-    /// <summary>Returns the short or the long steps since a time.</summary>
+    /// <summary>
+    /// Returns the intervals that begin at or after <paramref name="start"/> (Unix seconds): the
+    /// long intervals if <paramref name="inLongSteps"/> is true, otherwise the short intervals.
+    /// </summary>
     public IEnumerable<RunStep> Since(long start, bool inLongSteps) =>
         (inLongSteps ? _longSteps.Append(_long) : _steps).Where(step => step.Start >= start);
 

@@ -10,7 +10,7 @@ namespace Waverless.Entities.Storing;
 /// </summary>
 internal static class EntityVersion
 {
-    /// <summary>Version of entities whose JSON contains no number.</summary>
+    /// <summary>Version of entities whose JSON has no version property.</summary>
     public const int First = 1;
 
     private static ReadOnlySpan<byte> Start => "{\"~version\":"u8;

@@ -29,7 +29,10 @@ internal sealed partial class LaneQueue
     private bool IsFirstOfKey(in KvKey key) =>
         !_passed.Contains(key) && (_held[key]?.Count ?? 0) == 0;
 
-    /// <summary>Returns whether further events of a held ordering key must stay on disk.</summary>
+    /// <summary>
+    /// Returns whether further events that wait for an ordering key must stay on disk instead of in
+    /// memory.
+    /// </summary>
     private bool MustPass(in KvKey key) =>
         _passed.Contains(key)
         || _blocked >= _blockedMax
@@ -38,7 +41,8 @@ internal sealed partial class LaneQueue
 
     private void BlockOrPass(PendingEvent pending)
     {
-        // Skipped events are read from the ready records, so only ready events can be skipped.
+        // Only ready events can be skipped, because the later read of skipped events scans only the
+        // records of ready events.
         if (pending.State != EventState.Ready || !MustPass(pending.OrderingKey))
         {
             Block(pending);

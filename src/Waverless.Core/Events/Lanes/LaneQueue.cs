@@ -4,10 +4,10 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains the events of one function in one partition that are in memory: ready events in order,
-/// and events that wait for a held ordering key. The size is limited. Further events stay on disk
-/// and are read when there is room. Events that wait for a key use at most half of the memory. When
-/// this limit is reached, reads skip such events. Not thread-safe: callers hold the lock of the
+/// The in-memory queue of one function's events in one partition. It contains the ready events in
+/// order, and the blocked events, whose ordering key is held by another event. Events that exceed
+/// the size limit stay on disk and are read when there is room. Blocked events use at most half of
+/// the memory, and reads skip further blocked events. Not thread-safe: callers hold the lock of the
 /// lane.
 /// </summary>
 internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
@@ -78,8 +78,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         new(Math.Max(1, memoryMax / 4), Math.Max(1, bytesMax / 4));
 
     /// <summary>
-    /// Adds an event that was just committed. Does nothing if memory is full, or if the event was
-    /// read from disk before its commit was announced.
+    /// Queues an event that was just committed. Does nothing if the queue is full, or if the event
+    /// was already read from disk.
     /// </summary>
     /// <returns>Whether the event was taken into memory.</returns>
     public bool Committed(PendingEvent pending)
@@ -102,14 +102,14 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public void BeginSpilled() => _frontier.BeginSpilled();
 
     /// <summary>
-    /// Starts a read and returns the position after which the read begins. The page may not contain
-    /// events that are committed during the read.
+    /// Starts a read of events from disk and returns the position after which the read begins. The
+    /// resulting page might lack events that are committed during the read.
     /// </summary>
     public EventPosition BeginRead() => _frontier.BeginRead();
 
     /// <summary>
-    /// Adds the events of a page. Calls <paramref name="isNew"/> for each event that was not in
-    /// memory before.
+    /// Queues the events of a page that was read from disk. Calls <paramref name="isNew"/> for each
+    /// event that was not in memory before.
     /// </summary>
     public void EndRead(in EventPage page, Action<PendingEvent> isNew)
     {
@@ -129,7 +129,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public SkippedKeyRead BeginPassedRead() => _passed.BeginRead(_frontier);
 
     /// <summary>
-    /// Adds the skipped events of the ordering key from a page until memory is full.
+    /// Ends a read of one ordering key's skipped events. Queues the key's events from the page
+    /// until there is no more room.
     /// </summary>
     public void EndPassedRead(in SkippedKeyRead read, in EventPage page)
     {
@@ -242,8 +243,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>
-    /// Fills the batch of an event that was taken with the next events of its ordering key and events
-    /// of other keys. Events that failed before are not added, because they run alone.
+    /// Adds events to a batch that already contains its first event. Later events with the same
+    /// ordering key are added first, then events with other keys. Events that failed before are not
+    /// added, because they run alone.
     /// </summary>
     public void FillWindow(List<PendingEvent> window, int eventsMax, bool onlyHeld)
     {
@@ -368,7 +370,10 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         return true;
     }
 
-    /// <summary>Adds cursors to a commit: positions below which no ready records exist.</summary>
+    /// <summary>
+    /// Adds the function's cursors to a commit. A cursor is a position below which the function has
+    /// no ready events.
+    /// </summary>
     public void AddCursors(Commit commit, ReadOnlySpan<byte> function)
     {
         foreach (var band in _frontier.Bands)

@@ -88,7 +88,7 @@ internal sealed class PartitionInbox : IDisposable
         {
             lock (_countLock)
             {
-                // A lane can read an event from disk before its commit is announced.
+                // A lane may already have read and counted an event of this commit from disk.
                 Volatile.Write(ref _firstLiveRevision, Math.Max(revision, _lastRecovered + 1));
             }
         }
@@ -111,8 +111,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Adds an event that a lane has taken into memory to the backlog, unless the event was already counted
-    /// when it was committed.
+    /// Counts an event in the backlog when a lane takes the event into memory. Does nothing if the
+    /// event was already counted when it was committed.
     /// </summary>
     public void Recovered(PendingEvent pending)
     {
@@ -132,7 +132,10 @@ internal sealed class PartitionInbox : IDisposable
         }
     }
 
-    /// <summary>Records the completion of events whose records are deleted.</summary>
+    /// <summary>
+    /// Removes completed events from their lane and from the backlog after their records were
+    /// deleted.
+    /// </summary>
     public void Ended(FunctionLane lane, IReadOnlyList<PendingEvent> events)
     {
         lane.Gone(events);
@@ -168,7 +171,9 @@ internal sealed class PartitionInbox : IDisposable
         Dispose();
     }
 
-    /// <summary>Commits the waiting completions, unless another flush is already running.</summary>
+    /// <summary>
+    /// Commits the pending event completions, unless another flush is already running.
+    /// </summary>
     public async ValueTask FlushAsync()
     {
         while (Completions.Count > 0 && Interlocked.Exchange(ref _flushing, 1) == 0)
@@ -199,8 +204,9 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Commits the completions of a lane that has no more events to run. If no caller waits for
-    /// them, they may wait a short time for another commit that can include them.
+    /// Commits the pending event completions when a lane has no more events to run. If no caller
+    /// waits for the completions, they may be delayed briefly so that another commit can include
+    /// them.
     /// </summary>
     public void RanDry()
     {
@@ -255,8 +261,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Lets a flush continue in the background, because the events that follow need not wait for
-    /// it.
+    /// Lets a flush of completions finish in the background, because later events need not wait for
+    /// the flush.
     /// </summary>
     private void Continue(ValueTask flushing)
     {
@@ -278,8 +284,8 @@ internal sealed class PartitionInbox : IDisposable
 
     private void DelayOver()
     {
-        // This is a full memory barrier. Callers that found the timer running have already added
-        // their completions, so the count below must include them.
+        // The exchange is a full memory barrier. It ensures that the count below includes the
+        // completions of callers that found the timer still running.
         Interlocked.Exchange(ref _isArmed, 0);
         if (Completions.Count == 0)
         {
@@ -299,7 +305,10 @@ internal sealed class PartitionInbox : IDisposable
         }
     }
 
-    /// <summary>Flushes again after a pause. Only one such flush waits at a time.</summary>
+    /// <summary>
+    /// Retries the commit of the pending completions after a pause. At most one retry is scheduled
+    /// at a time.
+    /// </summary>
     private void FlushLater()
     {
         var isOver = _parts.Tasks.IsStopping || Ownership.IsOver;

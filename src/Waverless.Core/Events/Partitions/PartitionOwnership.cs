@@ -16,13 +16,15 @@ internal sealed class PartitionOwnership : IDisposable
         Ends = _over.Token;
     }
 
-    /// <summary>Whether the period has ended.</summary>
+    /// <summary>Whether this node's ownership of the partition has ended.</summary>
     public bool IsOver => _isOver;
 
     /// <summary>Cancelled when running events must end or the node stops.</summary>
     public CancellationToken Ends { get; }
 
-    /// <summary>Ends the period, so that its events can no longer commit.</summary>
+    /// <summary>
+    /// Ends the ownership, so that events that started during it can no longer commit.
+    /// </summary>
     public void End() => _isOver = true;
 
     /// <summary>Cancels the running events.</summary>

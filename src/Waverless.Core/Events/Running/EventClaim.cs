@@ -19,7 +19,7 @@ internal sealed record EventClaim(
     CarriedValue? Value = null
 )
 {
-    /// <summary>Adds the condition that the event's record still exists to a commit.</summary>
+    /// <summary>Makes a commit conditional on the existence of the event's record.</summary>
     public void AppendTo(Commit commit) => commit.RequireEvent(Function.Span, State, Position);
 
     /// <summary>Adds the completion of the event to a commit.</summary>

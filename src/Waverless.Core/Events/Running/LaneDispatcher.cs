@@ -8,7 +8,7 @@ namespace Waverless.Events;
 internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGuestThreads threads)
     : ILaneDispatcher
 {
-    /// <summary>Number of events after which a drain yields its thread to other lanes.</summary>
+    /// <summary>Number of events that a lane runs before it yields its thread to other lanes.</summary>
     private const int EventsPerTurn = 64;
 
     private static readonly TimeSpan FullPause = TimeSpan.FromMilliseconds(50);
@@ -42,7 +42,8 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     }
 
     /// <summary>
-    /// Runs one turn of a lane on the current guest thread. Returns whether there are more events.
+    /// Runs up to <see cref="EventsPerTurn"/> events of a lane on the current guest thread. Returns
+    /// whether there are more events.
     /// </summary>
     public bool DrainTurn(FunctionLane lane) => _waiter.Wait(DrainTurnAsync(lane, _waiter));
 

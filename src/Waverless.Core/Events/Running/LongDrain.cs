@@ -2,7 +2,7 @@ using Waverless.Concurrency;
 
 namespace Waverless.Events;
 
-/// <summary>Runs one turn of a lane with a long-running function on a guest thread.</summary>
+/// <summary>Work item that runs the next events of a long-running function on a guest thread.</summary>
 internal sealed class LongDrain(FunctionLane lane, LaneDispatcher dispatcher) : IThreadWork
 {
     public void Run()

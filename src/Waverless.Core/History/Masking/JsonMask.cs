@@ -73,8 +73,8 @@ internal static class JsonMask
     }
 
     /// <summary>
-    /// Skips the current value and collects the texts and numbers that it contains. Returns false if
-    /// the payload ends within the value.
+    /// Skips the current value and collects the strings and numbers that it contains. Returns false
+    /// if the payload ends within the value.
     /// </summary>
     private static bool TrySkip(ref Utf8JsonReader reader, ICollection<string> found)
     {

@@ -50,7 +50,7 @@ public sealed class FunctionInput
         return this;
     }
 
-    /// <summary>Sets the payload to a text.</summary>
+    /// <summary>Sets the payload to a string.</summary>
     /// <param name="text">The text. Null for no payload.</param>
     public FunctionInput Text(string? text) =>
         text is null ? this : With(Invocations.Payload.FromText(text));
@@ -103,7 +103,9 @@ public sealed class FunctionInput
         return this;
     }
 
-    /// <summary>Formats a value so that functions parse the same value from it.</summary>
+    /// <summary>
+    /// Formats a value as a culture-independent string that the called function can parse.
+    /// </summary>
     private static string? Format<T>(T value) =>
         value switch
         {

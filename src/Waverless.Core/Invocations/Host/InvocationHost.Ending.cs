@@ -153,9 +153,9 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns the outcome if another run has already completed the event. This run then has no
-    /// effects. In a batch of events, the completed event is unknown, so each event runs again on
-    /// its own.
+    /// Returns the outcome for a run whose event was already completed by another run. This run has
+    /// no effects. For a batch, it is not known which event was completed, so each event of the
+    /// batch runs again on its own.
     /// </summary>
     private FunctionOutcome EndedBefore() =>
         Call.Window is null || _call.Claim is not null

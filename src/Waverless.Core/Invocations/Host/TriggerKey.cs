@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// The key that triggered an invocation. In a batch of events, it is the key of the current event.
-/// The function can always read this key. Deleting it deletes only the revision that the function
-/// has read, so that a newer value is never lost before it is processed.
+/// The key that triggered an invocation, or the key of the current event in a batch. The function
+/// can always read this key. If the function deletes the key, only the revision that the function
+/// has read is deleted, so that a newer value is never lost before it is processed.
 /// </summary>
 internal struct TriggerKey(EventRecord? cause, EventId id)
 {

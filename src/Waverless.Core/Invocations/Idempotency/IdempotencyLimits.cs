@@ -17,7 +17,7 @@ internal static class IdempotencyLimits
     /// </summary>
     public const int AnswerBytesMax = 64 * 1024;
 
-    /// <summary>Default time for which a key is stored.</summary>
+    /// <summary>Default time for which an idempotency key is stored.</summary>
     public static TimeSpan RetentionDefault { get; } = TimeSpan.FromHours(24);
 
     /// <summary>Returns the reason why a key is invalid. Null if the key is valid.</summary>

@@ -39,22 +39,22 @@ internal enum WorkflowInputKind
     Rewind,
 
     /// <summary>
-    /// Resumes a workflow that was stopped because its code did not match its history, if both match now.
-    /// <c>Step</c> contains the number of earlier rechecks.
+    /// Checks again whether the code of a stopped workflow matches its history, and resumes the
+    /// workflow if so. <c>Step</c> contains the number of earlier rechecks.
     /// </summary>
     Recheck,
 }
 
 /// <summary>
-/// Describes a message to a workflow. Stored in <see cref="EventRecord.Key"/>. The text consists of the line
-/// <c>flow</c>, followed by lines with the properties.
+/// Describes a message to a workflow. The description is stored as text in
+/// <see cref="EventRecord.Key"/>: the line <c>flow</c>, followed by one line per property.
 /// </summary>
 /// <param name="Kind">Purpose of the message.</param>
 /// <param name="Step">Number of the step that the message belongs to. 0 if there is none.</param>
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">
-/// Media type and head of a response, or the <see cref="ReplyAddress"/> of a new workflow. Null if there
-/// is none.
+/// For a response, its media type, status and headers. For a new workflow, its
+/// <see cref="ReplyAddress"/>. Null if there is none.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,
@@ -66,7 +66,10 @@ internal sealed record WorkflowInput(
     private const char Separator = '\n';
     private const int Lines = 5;
 
-    /// <summary>Reads the key of an event. Null if the event is not a message to a workflow.</summary>
+    /// <summary>
+    /// Parses the description that is stored in an event's key. Null if the event is not a message
+    /// to a workflow.
+    /// </summary>
     public static WorkflowInput? Of(EventRecord? record)
     {
         if (record is not { Kind: EventKind.Message } || !record.Key.Span.StartsWith("flow\n"u8))

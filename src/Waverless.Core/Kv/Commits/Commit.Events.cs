@@ -131,7 +131,7 @@ public sealed partial class Commit
     public void Complete(ReadOnlySpan<byte> function, EventState state, EventPosition position) =>
         AddCompletion(CommitTag.Complete, function, state, position);
 
-    /// <summary>Replaces an event's record and moves it to a due time.</summary>
+    /// <summary>Replaces an event's record and delays the event until a new due time.</summary>
     public void Reschedule(
         ReadOnlySpan<byte> function,
         EventState state,

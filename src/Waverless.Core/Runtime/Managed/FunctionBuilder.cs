@@ -5,10 +5,10 @@ using Waverless.Events;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// Configures the triggers and permissions of a .NET function, as a manifest does for other
-/// functions. By default, a function is started by HTTP GET and POST and by calls from other
-/// functions. Not thread-safe. All methods throw <see cref="ArgumentException"/> for invalid
-/// values. The message names the function and the expected value.
+/// Configures the triggers and permissions of a .NET function, in place of a manifest. By default,
+/// a function is started by HTTP GET and POST and by calls from other functions. Not thread-safe.
+/// All methods throw <see cref="ArgumentException"/> for invalid values. The exception's message
+/// names the function and the expected value.
 /// </summary>
 public sealed partial class FunctionBuilder
 {

@@ -110,8 +110,8 @@ internal sealed class FunctionRegistration
     }
 
     /// <summary>
-    /// Creates a registration for a function with JSON output that has no payload or reads it from
-    /// the context.
+    /// Creates a registration for a function that returns JSON. The function can read its payload
+    /// from the context.
     /// </summary>
     /// <exception cref="ArgumentException">
     /// The address or the configuration is not valid.

@@ -56,7 +56,7 @@ internal static class ManagedApps
         }
     }
 
-    /// <summary>Checks that no function has the former name of another one.</summary>
+    /// <summary>Checks that no function's name is also a former name of another function.</summary>
     /// <exception cref="AppRejectedException">A former name is still in use.</exception>
     private static void CheckFormerNames(List<FunctionRegistration> functions)
     {

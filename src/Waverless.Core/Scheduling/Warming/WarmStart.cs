@@ -6,10 +6,7 @@ internal enum WarmStart
     /// <summary>An instance was warm because of earlier invocations.</summary>
     Warm,
 
-    /// <summary>
-    /// An instance was warm because it was started in advance. Without that, this would be a cold
-    /// start.
-    /// </summary>
+    /// <summary>An instance was warm only because it was started in advance.</summary>
     Ahead,
 
     /// <summary>No warm instance was available.</summary>

@@ -17,8 +17,8 @@ internal sealed partial class WorkflowRun
     private bool _isCancelRequested;
     private bool _isAbandoned;
 
-    // Cancelled steps, which throw their cancellation exception after the last running call has ended. Null
-    // if no cancellation is pending.
+    // Steps that were cancelled. They throw their cancellation exception only after all running
+    // calls have ended. Null if no cancellation is pending.
     private List<OpenStep>? _stopped;
 
     public CancellationToken Cancellation => _cancellation.Token;

@@ -10,7 +10,7 @@ internal static class WorkflowStatusJson
     public static string NameOf(WorkflowState state) =>
         JsonNamingPolicy.CamelCase.ConvertName(state.ToString());
 
-    /// <summary>Writes the members of a workflow, without its result.</summary>
+    /// <summary>Writes the JSON properties of a workflow, except its result.</summary>
     public static void WriteMembers(Utf8JsonWriter json, Workflow workflow)
     {
         json.WriteString("id", workflow.Id);

@@ -3,11 +3,12 @@ using System.Globalization;
 
 namespace Waverless.Runtime.Managed;
 
-/// <summary>Parses a value of a request.</summary>
+/// <summary>Parses a string from a request, such as a query parameter.</summary>
 internal delegate bool QueryParser<T>(string text, [MaybeNullWhen(false)] out T value);
 
 /// <summary>
-/// Parses values of requests with the same rules as minimal APIs of ASP.NET Core.
+/// Parses strings from requests, such as query parameters, with the same rules as ASP.NET Core
+/// minimal APIs.
 /// </summary>
 internal static class QueryValue
 {

@@ -24,8 +24,8 @@ internal sealed record FunctionAccess(ImmutableArray<AccessRule> Rules, bool All
     public bool IsDefault => Rules.IsEmpty && !AllowsAnonymous;
 
     /// <summary>
-    /// Adds the attributes of a method and its class. They are recognized by name, because functions
-    /// also run in hosts without ASP.NET Core.
+    /// Adds the authorization attributes of a method and its class. The attributes are recognized
+    /// by name, because functions also run in hosts without ASP.NET Core.
     /// </summary>
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     public FunctionAccess With(MethodInfo method)
