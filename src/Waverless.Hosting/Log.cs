@@ -119,7 +119,7 @@ internal static partial class Log
         4033,
         LogLevel.Warning,
         "The indexes or the migration of {Entity} in app '{App}' are not complete. Until they are, "
-            + "queries read all entities. After an invalid value, correct it and restart the host."
+            + "queries read all entities. If a stored value is invalid, correct it and restart the host."
     )]
     public static partial void IndexNotBuilt(
         ILogger logger,

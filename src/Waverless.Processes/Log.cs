@@ -100,7 +100,7 @@ internal static partial class Log
     [LoggerMessage(
         6015,
         LogLevel.Warning,
-        "App {App}: the files for faster starts from another node were rejected: {Reason}"
+        "App {App}: another node sent files for faster starts, but they were rejected: {Reason}"
     )]
     internal static partial void StartFilesRefused(ILogger logger, string app, string reason);
 }

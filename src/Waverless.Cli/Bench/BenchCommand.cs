@@ -28,7 +28,7 @@ internal static class BenchCommand
     private static readonly Option<int?> Callers = new("--callers")
     {
         Description =
-            "Use this number of callers instead, each waiting for its response. 1 to 10,000",
+            "Number of callers (1 to 10,000) that each wait for their response. Replaces --rate",
         HelpName = "N",
     };
 
@@ -56,7 +56,7 @@ internal static class BenchCommand
 
     private static readonly Option<string?> Out = new("--out")
     {
-        Description = "Writes FILE.json for the dashboard's page Compare, and FILE.html with plots",
+        Description = "Writes FILE.json for the dashboard's Compare page, and FILE.html with plots",
         HelpName = "FILE.json",
     };
 
@@ -73,7 +73,7 @@ internal static class BenchCommand
 
     private static readonly Option<string?> Profile = new("--profile")
     {
-        Description = "Simulates users who make the calls in this file, with pauses",
+        Description = "Simulates users who make the calls in this file and pause between calls",
         HelpName = "FILE",
     };
 
@@ -165,7 +165,7 @@ internal static class BenchCommand
         )
         {
             throw ToolException.Usage(
-                "--profile replaces the target, --rate, --callers and --for; expected only one of them."
+                "--profile replaces the target, --rate, --callers and --for; omit them or omit --profile."
             );
         }
 

@@ -84,6 +84,6 @@ public static class FunctionContextKeyExtensions
         new(
             InvocationStatus.BadPayload,
             $"'{context.Address}' requires {part} of a key event, but was started by the trigger "
-                + $"{context.Trigger}; a parameter of type {optional} accepts both."
+                + $"{context.Trigger}; a parameter of type {optional} accepts both triggers."
         );
 }

@@ -22,13 +22,13 @@ internal static class ThreadMetrics
                 };
             },
             "{thread}",
-            "Threads of synchronous guests."
+            "Threads that run synchronous functions."
         );
         meter.CreateObservableGauge(
             WaverlessTelemetry.GuestQueue,
             () => threads.Queued,
             "{item}",
-            "Work that waits for a thread of synchronous guests."
+            "Work that waits for a thread to run a synchronous function."
         );
         return threads;
     }

@@ -166,7 +166,7 @@ internal sealed class ProcessStarter(
         }
     }
 
-    [SuppressMessage("Performance", "CA1873", Justification = "The message is already there.")]
+    [SuppressMessage("Performance", "CA1873", Justification = "The message is already a string.")]
     private ProcessInstance Welcome(GuardedProcess process, ProcessConnection connection)
     {
         connection.Logged = entry =>

@@ -115,12 +115,12 @@ internal sealed class ManagementGuard(
         new(
             StatusTable.RoleMissing,
             ReferenceEquals(caller, _loopback)
-                ? $"Requests from this machine without a key have the role '{Word(caller.Role)}'; this needs "
-                    + $"the role '{Word(needed)}'. Use a key with this role, or set "
+                ? $"Requests from this machine without a key have the role '{Word(caller.Role)}', but "
+                    + $"this request needs the role '{Word(needed)}'. Use a key with this role, or set "
                     + HttpSettings.NameOf(nameof(WaverlessHttpOptions.LoopbackRole), $"{needed}")
                     + $", or call MapWaverless(options => options.LoopbackRole = "
                     + $"ManagementRole.{needed})."
-                : $"'{caller.Name}' has the role '{Word(caller.Role)}'; this needs the role "
+                : $"'{caller.Name}' has the role '{Word(caller.Role)}', but this request needs the role "
                     + $"'{Word(needed)}'."
         );
 

@@ -72,7 +72,7 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
                         context,
                         StatusTable.BadRequest,
                         $"'{place.Key}' does not belong to partition {place.Partition.Number}. "
-                            + "Omit 'partition' to change the key."
+                            + "Omit 'partition' to change the key in its own partition."
                     )
                     : endpoint(context, place)
         );

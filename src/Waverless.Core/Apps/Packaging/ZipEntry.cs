@@ -57,7 +57,7 @@ internal sealed record ZipEntry(
         {
             content.Warn(
                 $"The name of the entry '{EntryPath.Show(path)}' is not Unicode and was decoded with "
-                    + $"code page {codePage}; expected UTF-8 names if functions open this file."
+                    + $"code page {codePage}; use a UTF-8 name if functions open this file."
             );
         }
 

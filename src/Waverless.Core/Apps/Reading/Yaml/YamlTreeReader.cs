@@ -144,7 +144,7 @@ internal sealed class YamlTreeReader
         if (scalar.Value.Length > ScalarLengthMax)
         {
             throw Refuse(
-                $"A text of {scalar.Value.Length} characters is too long",
+                $"A string of {scalar.Value.Length} characters is too long",
                 $"at most {ScalarLengthMax}"
             );
         }
