@@ -16,7 +16,8 @@ namespace Waverless.Generators;
 public sealed class FunctionGenerator : IIncrementalGenerator
 {
     /// <summary>
-    /// Name of the step that must not produce new output if no function has changed. Used by tests.
+    /// Tracking name of an incremental generator step. Tests use it to check that the step produces
+    /// no new output if no function has changed.
     /// </summary>
     internal const string SetsStep = "Sets";
 

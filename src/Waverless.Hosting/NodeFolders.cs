@@ -4,8 +4,8 @@ using Waverless.Hosting.Packages;
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Paths of the node's files. A node without a data folder uses a temporary folder for the files of
-/// apps. That folder is created on first use, so a node without such apps can start on a read-only
+/// Paths of the node's files. A node without a data folder keeps app files in a temporary folder.
+/// That folder is created on first use, so a node that needs no app files can start on a read-only
 /// file system. A node whose data is in a database always uses a temporary folder, below the data
 /// folder if one is set.
 /// </summary>
@@ -41,8 +41,8 @@ internal sealed class NodeFolders : IDisposable
     }
 
     /// <summary>
-    /// Root folder of the node's files. Reading the property creates a temporary folder, with
-    /// access for its owner only.
+    /// Root folder of the node's files. If the folder is temporary, reading this property creates
+    /// it, with access only for the current user.
     /// </summary>
     public string Root
     {

@@ -50,8 +50,8 @@ public static class WaverlessRepair
         var folder = Path.GetFullPath(dataFolder);
         var store = NodeFolders.StoreOf(folder);
 
-        // The error message for a damaged store contains the path of the store's folder, so this
-        // path is accepted too.
+        // Also accept the path of the store folder itself, because the error message for a damaged
+        // store shows that path.
         return !Directory.Exists(store) && ManifestFile.ExistsIn(folder) ? folder : store;
     }
 }

@@ -9,8 +9,8 @@ namespace Waverless.Storage.Postgres;
 public sealed class PostgresOptions
 {
     /// <summary>
-    /// Connection string of Npgsql. With several hosts, the one that accepts writes is used. All
-    /// nodes with the same database and <c>Search Path</c> form a cluster.
+    /// Npgsql connection string. If it lists several hosts, the node uses the host that accepts
+    /// writes. All nodes with the same database and <c>Search Path</c> form a cluster.
     /// </summary>
     public string ConnectionString { get; set; } = "";
 

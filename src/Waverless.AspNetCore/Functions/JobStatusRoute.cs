@@ -10,8 +10,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Route at which the callers of functions read and cancel their jobs. The id of a job cannot be
-/// guessed. If a signed-in user has created the job with a request, other users do not find it.
+/// Route at which the callers of functions read and cancel their jobs. Job ids cannot be guessed. A
+/// job that a signed-in user created with a request is not visible to other users.
 /// </summary>
 internal sealed class JobStatusRoute(NodeAccess node)
 {
@@ -56,7 +56,8 @@ internal sealed class JobStatusRoute(NodeAccess node)
     }
 
     /// <summary>
-    /// Returns the job of a request. If there is none, writes the response and returns null.
+    /// Returns the job whose id is in the request path. If the job does not exist or belongs to
+    /// another user, writes an error response and returns null.
     /// </summary>
     private async ValueTask<Job?> FindAsync(HttpContext context)
     {

@@ -8,9 +8,9 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Routes to list, inspect, replay and drop the dead letters and parked events of all nodes.
-/// Changing several dead letters with one request requires at least one filter, so that a forgotten
-/// filter cannot affect the whole cluster.
+/// Routes to list, inspect, replay and drop the dead letters and parked events of all nodes. A
+/// request that changes several dead letters must have at least one filter. A forgotten filter
+/// therefore cannot affect the whole cluster.
 /// </summary>
 internal sealed class DeadLetterRoutes(NodeAccess node)
 {

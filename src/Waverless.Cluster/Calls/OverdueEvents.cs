@@ -8,8 +8,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Keeps the outcomes of functions that are still running after their deadline, for events of other
-/// nodes. Each event's owner requests the outcome later. Thread-safe.
+/// Keeps the outcomes of functions that this node runs for events of other nodes and that have
+/// exceeded their deadline. The node that owns the event requests the outcome later. Thread-safe.
 /// </summary>
 internal sealed class OverdueEvents(TimeProvider time)
 {

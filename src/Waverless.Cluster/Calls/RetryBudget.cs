@@ -1,13 +1,12 @@
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Limits how many calls a node may send again: a share of the calls that it sends, and a few more
-/// per second for nodes that send few calls. The limit prevents retries from making an overload
-/// worse. It is a token bucket that calls fill and retries empty. Thread-safe.
+/// A token bucket that limits how many calls a node may retry, so that retries do not make an overload
+/// worse. The node may retry a fixed fraction of its calls, plus a few calls per second. Thread-safe.
 /// </summary>
 internal sealed class RetryBudget(TimeProvider time)
 {
-    /// <summary>Number of calls that allow one more retry.</summary>
+    /// <summary>Number of calls that a node must send to earn one retry.</summary>
     public const int CallsPerRetry = 10;
 
     /// <summary>Number of retries per second that are always allowed.</summary>

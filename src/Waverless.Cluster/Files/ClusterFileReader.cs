@@ -129,7 +129,7 @@ internal sealed class ClusterFileReader
     }
 
     /// <summary>
-    /// Checks the HTTP address. By default, its port is one higher than the port for other nodes.
+    /// Checks the HTTP address of a node. The default HTTP port is the port in <c>addr</c> plus one.
     /// </summary>
     private void CheckUrl(ClusterNode node, YamlNode addr)
     {

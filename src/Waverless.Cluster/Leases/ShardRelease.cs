@@ -27,7 +27,7 @@ internal sealed class ShardRelease(LeaseParts parts)
     private int _isRunning;
 
     /// <summary>
-    /// Whether the node leaves the cluster, so that all its shards must be released.
+    /// Whether the node is leaving the cluster and must therefore release all its shards.
     /// </summary>
     public bool IsLeaving { get; set; }
 
@@ -35,8 +35,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     public bool IsReleasing(int shard) => Volatile.Read(ref _isReleasing[shard]);
 
     /// <summary>
-    /// Called after the registry was read. A shard counts as released until the registry shows its
-    /// new owner, so that this node does not load the shard again in between.
+    /// Completes the release of shards for which the cluster registry shows a new owner. Until
+    /// then, a shard counts as being released, so that this node does not load the shard again.
     /// </summary>
     public void Settle(RegistryView view)
     {
@@ -79,8 +79,8 @@ internal sealed class ShardRelease(LeaseParts parts)
 
     /// <summary>Releases shards that other nodes should own.</summary>
     /// <exception cref="StorageException">
-    /// The database cannot be reached. The next reading of the registry shows whether the shards
-    /// have a new owner.
+    /// The database cannot be reached. Whether the shards have a new owner is unknown until the
+    /// cluster registry is read again.
     /// </exception>
     public async Task ReleaseAsync(RegistryView view, ShardPlan plan, int shardsMax)
     {
@@ -142,15 +142,16 @@ internal sealed class ShardRelease(LeaseParts parts)
             parts.Owners.Close(shard);
         }
 
-        // The shard of the metadata cannot be fenced. Late commits to it fail as soon as the
-        // database contains the new owner.
+        // The metadata shard cannot be fenced. Late commits to that shard fail as soon as its new
+        // owner is recorded in the database.
         Drop(partitions);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {
             await _transfer.FenceAsync(shard);
         }
 
-        // Drops events and deadlines that were added during the fencing.
+        // Drop again, because events and deadlines may have been added while the shards were being
+        // fenced.
         Drop(partitions);
     }
 
@@ -164,8 +165,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>
-    /// Returns whether a shard can be released now. Unless the node is leaving, a closed shard must be
-    /// loaded first, because only the locks of a loaded shard can be revoked.
+    /// Returns whether a shard can be released now. A shard that is not loaded yet must wait,
+    /// because its locks cannot be revoked. If the node is leaving, every shard can be released.
     /// </summary>
     private bool MayRelease(int shard) => IsLeaving || !parts.Owners.IsClosed(shard);
 

@@ -6,15 +6,16 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Checks which copies of partitions that other nodes own can be deleted. A copy can be deleted
-/// only after the owner has confirmed that it has at least the same data. Thread-safe.
+/// Checks whether this node can delete its copy of a partition that another node owns. A copy can
+/// be deleted only after the owner has confirmed that it has all data of the copy. Thread-safe.
 /// </summary>
 internal sealed class PartitionCopies(MoveParts parts)
 {
     private readonly ConcurrentDictionary<PartitionId, NodeId> _kept = new();
 
     /// <summary>
-    /// Copies with data that the owner lacks, and the owner of each. They are not deleted.
+    /// Partitions whose local copy is kept because it contains data that the owner lacks. Each
+    /// value is the owner of the partition.
     /// </summary>
     public IReadOnlyDictionary<PartitionId, NodeId> Kept => _kept;
 
@@ -85,8 +86,8 @@ internal sealed class PartitionCopies(MoveParts parts)
     }
 
     /// <summary>
-    /// Returns whether two incarnations match. If a backup was restored on this node, the
-    /// incarnation from before the restore also counts as a match.
+    /// Returns whether the owner's incarnation of a partition matches this node's. If a backup was
+    /// restored on this node, the incarnation from before the restore also counts as a match.
     /// </summary>
     private bool IsSame(uint theirs, uint own) =>
         theirs == 0

@@ -37,8 +37,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     }
 
     /// <summary>
-    /// Discards imports without progress. The node registers again first, so that their moves
-    /// cannot succeed afterwards.
+    /// Discards imports that have stalled. Before that, this node renews its registration in the
+    /// cluster's metadata, which prevents the moves of these imports from succeeding later.
     /// </summary>
     /// <exception cref="StorageException">
     /// The store has failed, or the metadata is unavailable.
@@ -69,8 +69,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                     }
                     else if (import.IsFinished)
                     {
-                        // This node has received some of the import's shards in another move. ShardKeeper
-                        // deletes the partitions of the remaining shards.
+                        // Another move has already brought some of this import's shards to this
+                        // node. ShardKeeper deletes the partitions of the import's other shards.
                         _imports.Remove(move);
                     }
                 }
@@ -137,8 +137,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (parts.PartitionsOf(shards).Count > 0)
             {
-                // These partitions are from an earlier move that could still succeed. Registering
-                // again makes that move fail.
+                // These partitions are left from an earlier move that could still succeed. Renewing
+                // this node's registration in the cluster's metadata makes that move fail.
                 await parts.Follower.GreetAsync(ct);
                 if (shards.Any(IsOwn))
                 {
@@ -250,8 +250,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
                 parts.Passed(which);
 
-                // The reply contains the revision of this node's current registration. If the node
-                // registers again later, the move fails.
+                // The reply contains the revision of this node's registration in the cluster's metadata.
+                // The move fails if that registration is renewed before the move completes.
                 var reply = new ImportReply { Greeting = parts.Follower.Greeting };
                 return new(PeerCodec.Reply(reply));
             }
@@ -283,8 +283,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     }
 
     /// <summary>
-    /// Removes finished imports whose shards this node owns. Until then an import must be kept,
-    /// because its move may still succeed.
+    /// Removes finished imports whose shards this node now owns. Other finished imports are kept,
+    /// because their moves may still succeed.
     /// </summary>
     public void Settle() => Forget(import => import.Shards.All(IsOwn));
 

@@ -30,7 +30,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     public PlacementMap Map => _map;
 
     /// <summary>
-    /// Whether shards that are assigned to this node are closed until <see cref="Open"/> is called.
+    /// Whether this node waits for a call to <see cref="Open"/> before it serves a newly assigned shard.
     /// </summary>
     public bool ClosesGained { get; set; }
 
@@ -41,8 +41,8 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     public string? Withheld => _withheld;
 
     /// <summary>
-    /// Raised after each change of the map, with the old and the new map. Handlers run for one
-    /// change at a time.
+    /// Raised after each change of the placement map, with the old and the new map. Handlers run
+    /// for one change at a time.
     /// </summary>
     public event Action<PlacementMap, PlacementMap>? Changed;
 
@@ -66,8 +66,8 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
         IsLocal(partition) && (_closedCount == 0 || !IsClosed(partition));
 
     /// <summary>
-    /// A number that changes before another node can serve a partition that this node has served.
-    /// Cheaper to compare than <see cref="IsServed"/>.
+    /// A counter that changes before another node can take over one of this node's partitions.
+    /// Comparing the counter is cheaper than calling <see cref="IsServed"/>.
     /// </summary>
     public int Changes => _changes;
 
@@ -121,16 +121,14 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     }
 
     /// <summary>
-    /// Replaces the map if the given one is newer and belongs to the same history. Returns true if
-    /// the map was replaced.
+    /// Replaces the placement map if the given map has a higher epoch and a matching history id.
+    /// Returns true if the map was replaced.
     /// </summary>
     public bool Learn(PlacementMap? map) =>
         map is not null
         && Learn(map, static (map, before) => map.Epoch > before.Epoch && map.IsOfHistory(before));
 
-    /// <summary>
-    /// Replaces the map if the given one belongs to another history of the cluster.
-    /// </summary>
+    /// <summary>Replaces the placement map if the given map has a different history id.</summary>
     public void Adopt(PlacementMap map) =>
         Learn(map, static (map, before) => !map.IsOfHistory(before));
 
@@ -146,8 +144,8 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
 
             map = map.CompletedBy(before);
 
-            // Must happen before the new map is visible, so that no new shard is served before its
-            // data is loaded.
+            // Close newly assigned shards before the new map is visible, so that they are not
+            // served before their data is loaded.
             for (var shard = 0; ClosesGained && shard < Shards.Count; shard++)
             {
                 if (before.Homes[shard] != self && map.Homes[shard] == self)

@@ -15,15 +15,15 @@ internal static class OwnerRequestLimits
     public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// Maximum time that a request waits for the new owner of a partition, if the partitions of a
-    /// lost node can be taken over. It is longer than the time until the node is removed.
+    /// Maximum time that a request waits for another node to take over the partition of a failed
+    /// node. This time is longer than the cluster needs to remove the failed node.
     /// </summary>
     public static readonly TimeSpan TakeoverMax = TimeSpan.FromSeconds(12);
 
     /// <summary>Delay between attempts while waiting for the new owner.</summary>
     public static readonly TimeSpan TakeoverPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Total time for all attempts while the node cannot be reached.</summary>
+    /// <summary>Total time for all attempts while the partition's owner cannot be reached.</summary>
     public static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>

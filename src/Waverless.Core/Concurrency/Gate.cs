@@ -8,12 +8,12 @@ namespace Waverless.Concurrency;
 /// is a free slot.
 /// </summary>
 /// <remarks>
-/// Callers are normally admitted in order. During an overload, when the oldest caller has waited
-/// longer than <see cref="StandingMax"/>, the newest caller is admitted first (adaptive LIFO). The
-/// oldest callers have then probably timed out, and serving them would waste capacity long after
-/// the overload has ended. Triggered work has no waiting caller, so it keeps its order and receives
-/// every second slot during an overload. Calls by other functions have priority and are never
-/// rejected, because their callers occupy slots until the call has ended.
+/// Calls are normally admitted in order. During an overload, when the oldest call has waited longer
+/// than <see cref="StandingMax"/>, the newest call is admitted first (adaptive LIFO). The callers
+/// of the oldest calls have probably timed out, and running those calls would waste capacity long
+/// after the overload has ended. Triggered work has no waiting caller, so it keeps its order and
+/// receives every second slot during an overload. Calls from other functions have priority and are
+/// never rejected, because each calling function occupies a slot while it waits.
 /// </remarks>
 /// <param name="concurrency">Maximum number of concurrent calls.</param>
 /// <param name="queueMax">Maximum number of waiting calls.</param>

@@ -1,8 +1,8 @@
 namespace Waverless.Concurrency;
 
 /// <summary>
-/// Tracks whether a node serves calls. Opens the node if it is used before the host has started it.
-/// Thread-safe.
+/// Tracks whether a node is ready to serve calls. If the node is used before the host has started
+/// it, this class opens the node on demand. Thread-safe.
 /// </summary>
 internal sealed class NodeReadiness
 {

@@ -14,7 +14,9 @@ namespace Waverless.Concurrency;
 )]
 internal sealed class ThreadWaiter(IGuestThreads threads)
 {
-    /// <summary>The guest threads, if the current thread is one of them. Otherwise null.</summary>
+    /// <summary>
+    /// The pool of guest threads if the current thread belongs to it. Otherwise null.
+    /// </summary>
     public IGuestThreads? Own => threads.IsGuestThread ? threads : null;
 
     public T Wait<T>(ValueTask<T> call)

@@ -18,8 +18,8 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
     public string? Name { get; } = name;
 
     /// <summary>
-    /// Names that the function had before. It takes over the events, timers, dead letters and jobs that
-    /// were created for these names.
+    /// Previous names of the function. The function takes over the events, timers, dead letters and
+    /// jobs that were created under these names.
     /// </summary>
     /// <value>Default: none.</value>
     public string[] FormerNames { get; set; } = [];

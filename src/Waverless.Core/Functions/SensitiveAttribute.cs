@@ -1,8 +1,8 @@
 namespace Waverless.Functions;
 
 /// <summary>
-/// Marks personal data or a secret in the input or output of a function. The value does not appear
-/// in the history, in the function's log lines and in error messages.
+/// Marks personal data or a secret in the input or output of a function. The value is hidden in the
+/// invocation history, in the function's log lines and in error messages.
 /// </summary>
 [AttributeUsage(
     AttributeTargets.Property | AttributeTargets.Parameter | AttributeTargets.Field,

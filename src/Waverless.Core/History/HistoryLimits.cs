@@ -20,13 +20,14 @@ internal static class HistoryLimits
     public const int SuccessesPerSecond = 10;
 
     /// <summary>
-    /// Sampling rate of further successful invocations: one in this many is stored.
+    /// Sampling rate for successful invocations in excess of <see cref="SuccessesPerSecond"/>: one
+    /// in this many is stored.
     /// </summary>
     public const int SampledOneOf = 1_000;
 
     /// <summary>
-    /// Maximum number of further successful invocations per function and second that are stored
-    /// because they were slow.
+    /// Maximum number of slow successful invocations that are stored per function and second, in
+    /// addition to <see cref="SuccessesPerSecond"/>.
     /// </summary>
     public const int SlowPerSecond = 10;
 
@@ -36,7 +37,8 @@ internal static class HistoryLimits
     public const int QueueBytesMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum number of entries per page, and of invocations that one request can repeat.
+    /// Maximum number of entries per page. Also the maximum number of invocations that one request
+    /// can replay.
     /// </summary>
     public const int PageMax = 1_000;
 }

@@ -21,19 +21,16 @@ internal sealed class HistoryRecorder(
     /// <summary>Returns the history id of an invocation on this node.</summary>
     public HistoryId IdOf(Invocation call) => IdOf(call.Id);
 
-    /// <summary>
-    /// Returns the history id for the number of an invocation, as written to logs.
-    /// </summary>
+    /// <summary>Returns the history id for an invocation number that appears in the log.</summary>
     public HistoryId IdOf(ulong number) => new(node, _boot, number);
 
     /// <summary>
-    /// Creates the span of an invocation if tracing is disabled, so that the history can still show
-    /// which invocations it caused. The span belongs to the invocation's trace, or to a new trace
-    /// if it has none.
+    /// Creates a span for an invocation when tracing is disabled, so that the history can still link the
+    /// invocation to those that it caused. If the invocation has no trace, the span starts a new one.
     /// </summary>
     public TraceRef TraceOf(Invocation call)
     {
-        // The factor is odd, so all invocations since the node started have different spans.
+        // Multiplying by an odd constant gives each invocation id a different span id.
         var span = bootId ^ (call.Id * 0x9E37_79B9_7F4A_7C15);
         return call.Trace.IsPresent
             ? call.Trace with

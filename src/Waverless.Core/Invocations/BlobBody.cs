@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// A blob that is the body of an HTTP response. The node that received the request sends it after the
-/// function's writes are committed.
+/// A blob that is the body of an HTTP response. The node that received the request sends the blob
+/// after the function's writes are committed.
 /// </summary>
 /// <param name="App">App to which the key belongs.</param>
 /// <param name="Key">Key of the blob.</param>
@@ -15,15 +15,15 @@ namespace Waverless.Invocations;
 internal sealed record BlobBody(string App, KvKey Key, string? FileName)
 {
     /// <summary>
-    /// Name of the result header that holds the blob reference. Using a header keeps the format of
-    /// results the same between nodes and in the store. The header is not sent to clients, and
-    /// functions cannot set it.
+    /// Name of the result header that holds the blob reference. Because the reference is a header,
+    /// results with blobs need no special wire or disk format. The header is not sent to clients,
+    /// and functions cannot set it.
     /// </summary>
     public const string Header = "Waverless-Blob";
 
     private const char Separator = ' ';
 
-    /// <summary>Returns the value of the header.</summary>
+    /// <summary>Encodes the blob reference as a value for <see cref="Header"/>.</summary>
     public string Encode() =>
         string.Join(
             Separator,
@@ -32,7 +32,7 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
             Convert.ToBase64String(Encoding.UTF8.GetBytes(FileName ?? ""))
         );
 
-    /// <summary>Reads the value of the header.</summary>
+    /// <summary>Decodes a blob reference from a value of <see cref="Header"/>.</summary>
     public static BlobBody Decode(string header)
     {
         var parts = header.Split(Separator);

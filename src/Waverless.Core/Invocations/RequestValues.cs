@@ -18,12 +18,10 @@ internal sealed record RequestValues
     /// <summary>Headers that the function reads. Values with the same name are joined.</summary>
     public ImmutableArray<KeyValuePair<string, string>> Headers { get; init; } = [];
 
-    /// <summary>The user. Null if the function does not read it.</summary>
+    /// <summary>The user who sent the request. Null if the function does not read the user.</summary>
     public ClaimsPrincipal? User { get; init; }
 
-    /// <summary>
-    /// Returns the value with a name. Names are case-insensitive. Null if there is none.
-    /// </summary>
+    /// <summary>Returns the value with the given name, ignoring case. Null if there is none.</summary>
     public static string? Find(ImmutableArray<KeyValuePair<string, string>> values, string name)
     {
         foreach (var (key, value) in values)

@@ -71,7 +71,7 @@ internal sealed partial class LockLeases
     /// <summary>Detects and resolves deadlocks.</summary>
     public DeadlockDetector Deadlocks { get; }
 
-    /// <summary>Duration of a lease that is renewed.</summary>
+    /// <summary>Duration of each lease of a lock that is renewed automatically.</summary>
     public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(LeaseSeconds);
 
     /// <inheritdoc cref="LockTable.FindOwnerBefore"/>
@@ -244,9 +244,9 @@ internal sealed partial class LockLeases
     }
 
     /// <summary>
-    /// Deletes the lock records that this node wrote before its last restart. Done once per
-    /// partition. Holders of these locks may still be running on other nodes. Without the records,
-    /// their commits fail, so that the locks can be granted again.
+    /// Deletes the lock records that this node wrote before its last restart. Runs once per
+    /// partition. The holders of these locks may still be running on other nodes. Deleting the
+    /// records makes the holders' commits fail, so the locks can safely be granted again.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// The records could not be deleted.
@@ -429,7 +429,7 @@ internal sealed partial class LockLeases
                     }
                     catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
                     {
-                        // The node is stopping. The locks are released at the next start.
+                        // The node is stopping. Remaining locks are released when the node starts again.
                     }
                 },
                 CancellationToken.None,

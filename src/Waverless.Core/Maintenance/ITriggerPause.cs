@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Maintenance;
 
 /// <summary>
-/// Stores whether triggers are paused, together with the data of a storage engine. Restoring a
-/// backup pauses the triggers. Thread-safe.
+/// Implemented by storage engines that store whether triggers are paused. Restoring a backup pauses
+/// the triggers. Thread-safe.
 /// </summary>
 public interface ITriggerPause
 {

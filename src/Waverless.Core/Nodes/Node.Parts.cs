@@ -77,7 +77,8 @@ internal sealed partial class Node
                 _timers.Deployed(app);
                 CheckMissing();
 
-                // The new version may succeed where the previous one failed.
+                // Resume the app's suspended functions, because the new version may have fixed
+                // their failures.
                 Events.Keeper.Suspended.Resume(app);
             }
         )

@@ -9,11 +9,12 @@ using Waverless.Timers;
 
 namespace Waverless.Nodes;
 
-/// <summary>Services of a node that its cluster membership uses.</summary>
+/// <summary>Services that a node passes to the cluster layer when it joins a cluster.</summary>
 internal sealed record NodeServices
 {
     /// <summary>
-    /// Dependencies of the node. Their engine gives access to the data of the whole cluster.
+    /// Dependencies of the node, including a storage engine that can access the data of the whole
+    /// cluster.
     /// </summary>
     public required NodeParts Parts { get; init; }
 

@@ -37,7 +37,7 @@ internal sealed class AppOrder
 
     public ulong App { get; }
 
-    /// <summary>Fingerprint of the nodes for which the order was computed.</summary>
+    /// <summary>Fingerprint of the set of nodes from which this ranking was computed.</summary>
     public ulong Fingerprint { get; }
 
     public ReadOnlySpan<int> Nodes => _nodes;
@@ -48,8 +48,8 @@ internal sealed class AppOrder
     private double Scale { get; }
 
     /// <summary>
-    /// Returns the scaled straw2 value of any node of the cluster, even if the order does not
-    /// contain it.
+    /// Returns the scaled straw2 hash value by which the app ranks a node. Also works for nodes
+    /// that are not in <see cref="Nodes"/>.
     /// </summary>
     public float DrawOf(in NodeView node) =>
         (float)(Straw2.Draw(App, node.Id.Value, node.Weight) * Scale);

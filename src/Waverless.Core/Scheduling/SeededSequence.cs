@@ -16,6 +16,7 @@ internal sealed class SeededSequence(ulong seed)
     /// <summary>Returns the next number from 0 to less than <paramref name="bound"/>.</summary>
     public int Next(int bound) => (int)Math.BigMul(Next(), (ulong)(uint)bound, out _);
 
-    // Odd, so that the counter reaches every number. It must differ from the increment in Mix.
+    // The stride is odd, so that its multiples cover all 64-bit values. It must differ from the
+    // increment in FrozenHash.Mix.
     private const ulong Stride = 0xD1342543DE82EF95;
 }

@@ -32,7 +32,7 @@ internal sealed class MissingFunctions(DeadlineParts parts)
 
     private async Task CheckAsync()
     {
-        // Resets the flag first, so that a deployment during this check starts another check.
+        // Reset _isChecking first, so that a deployment during this check starts another check.
         Interlocked.Exchange(ref _isChecking, 0);
         var found = ImmutableSortedSet.CreateBuilder(
             Comparer<FunctionAddress>.Create(
@@ -47,7 +47,7 @@ internal sealed class MissingFunctions(DeadlineParts parts)
             }
             catch (StorageException)
             {
-                // The partition is moving, or the node stops.
+                // The partition is moving to another node, or this node is stopping.
             }
         }
 

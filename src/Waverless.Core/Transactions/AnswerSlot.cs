@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Specifies where the result of a call is recorded. If the called function commits to the same
-/// partition, its commit also contains the record. After a crash, the store then has either both
-/// the function's writes and the record, or neither.
+/// Specifies where the result of a call is stored. If the called function commits to the same
+/// partition, the result is part of that commit. After a crash, the store then has either both the
+/// function's writes and the result, or neither.
 /// </summary>
 internal sealed class AnswerSlot(PartitionId partition, byte[] key, byte[] hash, long deadlineMs)
 {
@@ -15,7 +15,7 @@ internal sealed class AnswerSlot(PartitionId partition, byte[] key, byte[] hash,
     /// <summary>Store time at which the record expires, in Unix milliseconds.</summary>
     public long DeadlineMs => deadlineMs;
 
-    /// <summary>Whether the commit of the called function contains the record.</summary>
+    /// <summary>Whether the result was stored as part of the called function's commit.</summary>
     public bool IsRecorded { get; set; }
 
     /// <summary>Adds the record of a result to a commit.</summary>

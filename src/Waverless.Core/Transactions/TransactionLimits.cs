@@ -16,7 +16,7 @@ internal static class TransactionLimits
     public const int RangesMax = 64;
 
     /// <summary>
-    /// Number of conflicts after which a run gets the partition's exclusive turn.
+    /// Number of conflicts after which an invocation gets the exclusive right to commit in its partition.
     /// </summary>
     public const int ConflictsMax = 5;
 
@@ -27,7 +27,8 @@ internal static class TransactionLimits
     public const int CallsMax = 1_000;
 
     /// <summary>
-    /// Maximum length in bytes of a recorded result. Calls with longer results are repeated.
+    /// Maximum size in bytes of a call's recorded result. A larger result is not recorded, so the
+    /// call is made again if the calling function is retried.
     /// </summary>
     public const int AnswerBytesMax = 64 * 1024;
 

@@ -16,8 +16,8 @@ internal static class ParameterRules
     public const string Throw = $"{Validation}.ThrowIfInvalid(context);";
 
     /// <summary>
-    /// Returns an argument that is also validated. If the parameter has no validation attributes,
-    /// returns the same argument.
+    /// Wraps an argument expression in code that validates the value. Returns the argument
+    /// unchanged if the parameter has no validation attributes.
     /// </summary>
     public static Argument Apply(IParameterSymbol parameter, Argument argument)
     {

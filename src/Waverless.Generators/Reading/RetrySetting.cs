@@ -2,10 +2,12 @@ using Microsoft.CodeAnalysis;
 
 namespace Waverless.Generators.Reading;
 
-/// <summary>Reads the attribute for retries of failed events.</summary>
+/// <summary>Reads an attribute that configures how failed events are retried.</summary>
 internal static class RetrySetting
 {
-    /// <summary>Returns the corresponding call of the function's builder.</summary>
+    /// <summary>
+    /// Returns the code of the builder call that applies the attribute's retry settings.
+    /// </summary>
     public static string Read(AttributeData attribute)
     {
         var arguments = new List<string>();

@@ -14,8 +14,8 @@ internal sealed class AppSources
     private readonly List<IConfiguration> _lists = [];
 
     /// <summary>
-    /// Paths of app folders, of folders that contain them, and of zip files. Configuration sections
-    /// are read on each call, because a test or a later configuration source may replace their
+    /// Paths of app folders, of folders with several apps, and of zip files. Configuration sections
+    /// are read on each access, because a test or a later configuration source may replace their
     /// values after registration.
     /// </summary>
     public IReadOnlyList<string> Paths =>

@@ -49,7 +49,7 @@ internal sealed class AppVersions(
             .ToList();
         foreach (var hash in new[] { active, startup.OwnHashOf(app) }.OfType<string>())
         {
-            // The package folder does not contain the version that the host defines.
+            // A version that is defined by the host is not in the package folder and must be added here.
             if (versions.All(version => version.Hash != hash))
             {
                 versions.Add(new StoredVersion(hash, hash == active, null));

@@ -51,8 +51,8 @@ internal sealed class NodeLoggers : ILoggerFactory
     }
 
     /// <summary>
-    /// Adds a provider. The provider receives the entries of the whole host if the host's logger
-    /// factory accepts it, and otherwise at least those of the platform.
+    /// Adds a log provider. If the host's logger factory accepts providers, the provider receives
+    /// all log entries of the host. Otherwise, it receives at least the platform's log entries.
     /// </summary>
     public void AddProvider(ILoggerProvider provider)
     {

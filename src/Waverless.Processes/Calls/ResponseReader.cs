@@ -6,7 +6,9 @@ namespace Waverless.Processes.Calls;
 /// <summary>Reads the response of a completed function.</summary>
 internal static class ResponseReader
 {
-    /// <summary>Returns the reason why a response is not valid. Null if it is.</summary>
+    /// <summary>
+    /// Returns the reason why a response is invalid, or null if the response is valid.
+    /// </summary>
     public static string? Refuse(Result result) =>
         result.HttpStatus is not 0 and (< 200 or > 599)
             ? $"its response has the HTTP status {result.HttpStatus}; expected 200 to 599."
@@ -17,7 +19,7 @@ internal static class ResponseReader
                 + "ASCII; expected an encoded value."
         : null;
 
-    /// <summary>Converts a valid response.</summary>
+    /// <summary>Converts a valid response to an invocation result.</summary>
     public static InvocationResult Read(Result result)
     {
         var type = result.ContentType.Length == 0 ? null : result.ContentType;

@@ -10,7 +10,7 @@ namespace Waverless.Processes.Connections;
 /// </summary>
 internal sealed class ProcessSocket : IDisposable
 {
-    /// <summary>Maximum number of clients that can be authenticated at the same time.</summary>
+    /// <summary>Maximum number of clients whose authentication can be in progress at once.</summary>
     public const int IntroductionsMax = 8;
 
     /// <summary>Maximum time between connecting and sending the first frame.</summary>
@@ -107,7 +107,7 @@ internal sealed class ProcessSocket : IDisposable
         catch (Exception e)
             when (e is OperationCanceledException or SocketException or ObjectDisposedException)
         {
-            // Expected after the caller has received its connection or has been cancelled.
+            // These exceptions are expected after the process has connected or the wait was cancelled.
         }
 
         await Task.WhenAll(introductions);
@@ -149,7 +149,7 @@ internal sealed class ProcessSocket : IDisposable
                         or ObjectDisposedException
             )
         {
-            // Ignore the error, because the client has not sent the secret.
+            // Errors of a client that has not authenticated itself are ignored.
         }
         finally
         {

@@ -3,8 +3,9 @@ using System.Globalization;
 namespace Waverless.Processes.ControlGroups;
 
 /// <summary>
-/// Control group for one process and its child processes. The group is created before the process,
-/// which joins the group itself, and is removed after the process has ended. Thread-safe.
+/// Control group (cgroup) for one process and its child processes. The node creates the group
+/// before the process starts and removes it after the process has ended. The process adds itself to
+/// the group. Thread-safe.
 /// </summary>
 internal sealed class ControlGroup
 {
@@ -51,7 +52,8 @@ internal sealed class ControlGroup
     }
 
     /// <summary>
-    /// Returns one sentence for each limit that was reached. Empty if there was none.
+    /// Returns a message that names each limit that the process has reached. Empty if no limit was
+    /// reached.
     /// </summary>
     public string TellReached() =>
         (HasCounted("memory.events", "oom_kill") ? " The process exceeded 'limits: memory'." : "")
@@ -66,7 +68,7 @@ internal sealed class ControlGroup
         try
         {
             Set("cgroup.kill", 1);
-            // The kernel releases a killed process only after a short time.
+            // Retry, because a killed process remains in the group for a short time.
             for (var tries = 0; !TryRemove(Path) && tries < 100; tries++)
             {
                 await Task.Delay(20);

@@ -9,8 +9,8 @@ namespace Waverless.Processes.ControlGroups;
 internal sealed class ControlGroupParent
 {
     /// <summary>
-    /// Name of the group into which the node moves itself so that its own group can have child
-    /// groups.
+    /// Name of the child control group that the node's process moves into. The node's original
+    /// group must contain no processes before its child groups can be used.
     /// </summary>
     public const string NodeGroup = "waverless-node";
 
@@ -32,11 +32,13 @@ internal sealed class ControlGroupParent
     public IReadOnlyList<string> Bounded { get; }
 
     /// <summary>
-    /// Description of the limited resources and of the reasons why others are not limited.
+    /// Text that lists which resources are limited and explains why the other resources are not.
     /// </summary>
     public string Summary { get; }
 
-    /// <summary>Finds and prepares the parent group.</summary>
+    /// <summary>
+    /// Finds and prepares the control group under which the node creates one group per process.
+    /// </summary>
     /// <param name="own">Folder of the node's own control group. Null if there is none.</param>
     public static ControlGroupParent Open(string? own)
     {
@@ -68,8 +70,8 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Creates a control group for a process. Returns null if the system does not support or allow
-    /// it.
+    /// Creates a control group for a process. Returns null if control groups are not available to
+    /// the node.
     /// </summary>
     /// <exception cref="IOException">The system does not allow another control group.</exception>
     /// <exception cref="UnauthorizedAccessException">
@@ -140,7 +142,8 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Moves the node into a child group if the group contains no other processes.
+    /// Moves the node from its control group into a child group. Returns false without moving the
+    /// node if its group contains other processes.
     /// </summary>
     private static bool TryLeave(string own)
     {
@@ -156,7 +159,8 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Removes the groups of nodes that were killed. Only empty groups can be removed.
+    /// Removes the control groups that killed nodes have left behind. Groups that still contain
+    /// processes remain.
     /// </summary>
     private static void RemoveAbandoned(string own)
     {

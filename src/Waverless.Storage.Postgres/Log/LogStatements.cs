@@ -19,9 +19,9 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Returns the revision of a partition that still has the given epoch. The statement writes the
-    /// row, so that the answer is as durable as a commit. A former primary server therefore cannot
-    /// return an outdated revision.
+    /// Returns the revision of a partition if the partition still has the given epoch. The
+    /// statement updates the row, so it needs the same durability as a commit. This prevents a
+    /// former primary server from returning an outdated revision.
     /// </summary>
     public const string Confirm = """
         UPDATE wv_partition SET revision = revision WHERE id = $1 AND epoch = $2 RETURNING revision
@@ -54,8 +54,8 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Starts a new epoch of a partition, if the node ($2) owns its shard. Waits for checkpoints of
-    /// the previous owner, and makes its later writes fail.
+    /// Starts a new epoch of a partition, if the node ($2) owns the partition's shard. Waits for
+    /// running checkpoint statements of the previous owner. Later writes by that owner fail.
     /// </summary>
     public const string Claim = """
         WITH mine AS (
@@ -68,7 +68,8 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Returns the mean size in bytes of the first values of a checkpoint. Null if it is empty.
+    /// Returns the mean size in bytes of the first 1,000 values in a checkpoint. Null if the
+    /// checkpoint is empty.
     /// </summary>
     public const string MeanValueBytes = """
         SELECT avg(pg_column_size(value))::bigint
@@ -92,8 +93,9 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Starts a checkpoint and returns its number. Waits for statements of an earlier checkpoint whose
-    /// connection was lost, and prevents later ones from replacing newer records.
+    /// Starts a checkpoint and returns its number. If an earlier checkpoint lost its connection,
+    /// waits for that checkpoint's running statements. Its remaining statements then have no
+    /// effect, so they cannot overwrite newer records.
     /// </summary>
     public const string BeginCheckpoint = """
         UPDATE wv_partition SET checkpoint = checkpoint + 1 WHERE id = $1 AND epoch = $2
@@ -138,8 +140,8 @@ internal static class LogStatements
             """;
 
     /// <summary>
-    /// Completes a checkpoint and deletes the log entries that it replaces. Returns one row if the
-    /// partition still has the given epoch and checkpoint.
+    /// Completes a checkpoint and deletes the log entries that the checkpoint replaces. Returns one
+    /// row if the partition still has the given epoch and checkpoint number, otherwise none.
     /// </summary>
     public const string Complete = """
         WITH mine AS (

@@ -28,7 +28,7 @@ internal sealed class KnownValues
     public bool TryGet(ReadOnlySpan<byte> key, out OldValue? header) =>
         _values.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out header);
 
-    /// <summary>Adds a header that was read.</summary>
+    /// <summary>Caches the header of a value that was read from the store.</summary>
     public void Add(ReadOnlySpan<byte> key, OldValue? header)
     {
         if (_values.Count == KeysMax)

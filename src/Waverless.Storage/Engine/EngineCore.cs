@@ -79,7 +79,7 @@ internal sealed partial class EngineCore
     {
         if (_logged is { } logged)
         {
-            // A partition without the shared log must never be created here.
+            // With a shared log, a new partition must be created in that log first, never only locally.
             return _directory.Find(p) is { } known ? known.Sequencer.CommitAsync(commit, ct)
                 : PartitionDirectory.RefusalOf(p) is { } malformed ? new(malformed)
                 : CommitFirstAsync(logged, p, commit, ct);

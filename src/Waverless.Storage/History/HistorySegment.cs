@@ -34,7 +34,7 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
     private int _bytes = HeadBytes;
     private long _writtenMs;
 
-    // Null if the file was written before this start of the node and has not been read since.
+    // Null if the file was written before the node last started and has not been read yet.
     private HistoryRange? _range;
 
     public long Number => number;
@@ -163,8 +163,8 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
     }
 
     /// <summary>
-    /// Returns the range of times and ids of the records. For a file that has not been read yet, it
-    /// is estimated from the creation times of this file and the next.
+    /// Returns the range of the records' times and ids. If the file has not been read yet, the
+    /// range is estimated from the creation times of this file and the next file.
     /// </summary>
     public HistoryRange RangeBefore(HistorySegment? next) =>
         Volatile.Read(ref _range)

@@ -43,7 +43,8 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
     }
 
     /// <summary>
-    /// Checks a registry entry. Must be called after <see cref="Event"/> for all events.
+    /// Checks an entry of the function registry. Call this only after <see cref="Event"/> has been
+    /// called for all events.
     /// </summary>
     public void Function(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
     {
@@ -73,7 +74,8 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
     }
 
     /// <summary>
-    /// Reports events without a registry entry, after all records have been checked.
+    /// Reports events whose function has no registry entry. Call this after all records have been
+    /// checked.
     /// </summary>
     public void End()
     {

@@ -3,7 +3,7 @@ using Waverless.Storage.Native;
 namespace Waverless.Storage.Keyspaces;
 
 /// <summary>
-/// A value that is read in the memory of its keyspace, without a copy. Dispose it after reading,
+/// A stored value that is accessed in place, without a copy. Dispose the value after reading,
 /// because it keeps the database open.
 /// </summary>
 internal readonly ref struct PinnedValue

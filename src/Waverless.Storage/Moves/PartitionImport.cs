@@ -50,8 +50,8 @@ internal sealed class PartitionImport(
     public ulong Complete() => Complete(head: null).Progress.Last;
 
     /// <summary>
-    /// Adds the partition to the engine. If <paramref name="head"/> is not null, commits to the
-    /// partition are written to the shared log.
+    /// Adds the imported partition to the engine. If <paramref name="head"/> is not null, the
+    /// partition writes its future commits to the shared log.
     /// </summary>
     public Partition Complete(LogHead? head)
     {

@@ -46,8 +46,8 @@ internal sealed unsafe partial class RocksDatabase
     }
 
     /// <summary>
-    /// Deletes the table files that contain only records in [from, to], also if a snapshot is open.
-    /// Other records in the range remain.
+    /// Deletes the table files whose records are all in [from, to], even if a snapshot is open.
+    /// Records of that range in other files remain.
     /// </summary>
     /// <exception cref="RocksDbException">The files cannot be deleted.</exception>
     public void DropFiles(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)

@@ -30,14 +30,14 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     }
 
     /// <summary>
-    /// Task that completes when the database is closed, after disposal and the last operation.
+    /// Task that completes when the database has been disposed and its last operation has ended.
     /// </summary>
     public Task Closed => _closed.Task;
 
     /// <summary>
-    /// Highest partition number that may have been issued twice
-    /// (<see cref="RangeDeletions.CanSkip"/>). With the initial value, no read skips range
-    /// deletions.
+    /// Highest partition number that may also have been used by a deleted partition. Only reads of
+    /// partitions with higher numbers can ignore range deletions
+    /// (<see cref="RangeDeletions.CanSkip"/>). With the default value, no read ignores them.
     /// </summary>
     public uint ReusedNumbersMax { get; set; } = uint.MaxValue;
 
@@ -55,8 +55,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     }
 
     /// <summary>
-    /// Stops writing to the log, because this database would be deleted after a crash anyway. Only writes
-    /// that are synced to disk still use the log.
+    /// Disables the write-ahead log, except for writes that are synced to disk. Use this for a
+    /// database that is discarded after a crash.
     /// </summary>
     public void SkipLog() => RocksDbNative.rocksdb_writeoptions_disable_WAL(_write, 1);
 
@@ -198,7 +198,7 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
                 return default;
             }
 
-            // The value keeps the reference until it is disposed.
+            // The PinnedValue takes over the reference to the database and releases it on disposal.
             referenced = false;
             nuint length = 0;
             var value = RocksDbNative.rocksdb_pinnable_handle_get_value(pinned, &length);
@@ -439,8 +439,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     }
 
     /// <summary>
-    /// Syncs the log and records its end. The next start then requires the whole log, even if the
-    /// system crashes in between.
+    /// Syncs the write-ahead log and records its last sequence number in <see cref="Mark"/>. The next
+    /// start treats a shorter log as damaged, even if the operating system has crashed in the meantime.
     /// </summary>
     private void CompleteMark()
     {

@@ -19,9 +19,9 @@ internal static class RocksOptions
     private const int InfoLogBytesMax = 1 << 20;
 
     /// <summary>
-    /// Recovery mode that replays the log up to the first damaged record, which a killed process
-    /// may leave at the end. The database does not open if changes are missing between the damage
-    /// and the records after it.
+    /// Recovery mode that replays the write-ahead log up to the first damaged record. A killed
+    /// process may leave such a record at the end of the log. If later records exist and changes
+    /// before them are missing, the database does not open.
     /// </summary>
     private const int PointInTime = 2;
 
@@ -71,8 +71,8 @@ internal static class RocksOptions
     }
 
     /// <summary>
-    /// Creates options for table files that are written outside of a database. The caller must
-    /// destroy them. The files are not compressed, so that a partition is available sooner.
+    /// Creates options for table files that are written outside of a database. The caller must destroy
+    /// the options. Compression is disabled, so that an imported partition is available sooner.
     /// </summary>
     public static nint CreateForTables()
     {
@@ -106,8 +106,8 @@ internal static class RocksOptions
             BinarySearchAndHash
         );
 
-        // The table options own the filter policy, but share the cache, so this reference is
-        // released.
+        // The table options take ownership of the filter policy. They only share the cache, so this
+        // method must still release its own reference to the cache.
         RocksDbNative.rocksdb_block_based_options_set_filter_policy(
             table,
             RocksDbNative.rocksdb_filterpolicy_create_bloom_full(BloomBitsPerKey)

@@ -14,11 +14,11 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     private const long KeptByAllocatorMax = 32 * Mebibyte;
 
     /// <summary>
-    /// Size in bytes of the blocks in which a write buffer allocates memory. 0 uses RocksDB's
-    /// default of 1 MiB. The C library keeps small freed blocks in an arena per thread, so that the
-    /// process grows until each arena has held a whole write buffer. Large blocks are returned to
-    /// the system after each flush, and unused pages cost nothing. With 5/8 of the buffer size, the
-    /// second block is nearly full when the buffer is flushed.
+    /// Size in bytes of the blocks in which a write buffer allocates memory. 0 selects RocksDB's
+    /// default of 1 MiB. Large blocks save memory, because the C allocator returns them to the
+    /// system after each flush, and their unused pages cost nothing. Small blocks stay in the
+    /// allocator's per-thread arenas, each of which can grow to the size of a write buffer. With a
+    /// block size of 5/8 of the buffer, the second block is nearly full when the buffer is flushed.
     /// </summary>
     public long ArenaBlockBytes =>
         WriteBufferBytes * 5 / 8 is > KeptByAllocatorMax and var bytes ? bytes : 0;

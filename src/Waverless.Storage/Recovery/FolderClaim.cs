@@ -3,9 +3,9 @@ using System.Collections.Concurrent;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// Checks whether an engine has a store open, before any file of the store is read. The file lock
-/// itself belongs to RocksDB. Opening and closing the lock file would release a lock of this
-/// process, so the stores that this process has open are tracked in memory.
+/// Checks that no other engine has a store open, before any file of the store is read. Other processes
+/// are detected through RocksDB's lock file. Stores that this process has open are tracked in memory
+/// instead, because opening and closing the lock file would release this process's lock on it.
 /// </summary>
 internal sealed class FolderClaim : IDisposable
 {
@@ -43,7 +43,7 @@ internal sealed class FolderClaim : IDisposable
 
     private static bool IsLocked(string file)
     {
-        // On other systems, RocksDB itself reports the lock when it opens the store.
+        // On systems other than Linux and Windows, RocksDB reports the lock when it opens the store.
         if (!(OperatingSystem.IsLinux() || OperatingSystem.IsWindows()) || !File.Exists(file))
         {
             return false;

@@ -45,7 +45,10 @@ internal sealed class OtlpSettings
     /// </summary>
     public IConfiguration Values { get; }
 
-    /// <summary>Whether the endpoint was set for Waverless and not for the whole host.</summary>
+    /// <summary>
+    /// Whether the endpoint comes from the Waverless options and not from the host's <c>OTEL_*</c>
+    /// settings.
+    /// </summary>
     public bool HasOwnEndpoint { get; }
 
     /// <summary>Returns whether the export of a signal is enabled and has an endpoint.</summary>
@@ -56,8 +59,8 @@ internal sealed class OtlpSettings
         && (Has(Endpoint) || Has($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
 
     /// <summary>
-    /// Applies the settings for a single signal. The OpenTelemetry library reads these only if it
-    /// configures the exporters of all signals together.
+    /// Applies the signal-specific settings to an exporter. The OpenTelemetry library reads these
+    /// settings itself only when the exporters of all signals are configured together.
     /// </summary>
     /// <param name="exporter">Exporter options that already contain the common settings.</param>
     /// <param name="signal">METRICS, TRACES or LOGS.</param>

@@ -46,7 +46,9 @@ internal sealed class ServedRequest
     public void Begin(ulong id, int kind, long deadline, PooledBody? body) =>
         (Id, Kind, Deadline, Body) = (id, kind, deadline, body);
 
-    /// <summary>Notifies the lane when the handler has completed.</summary>
+    /// <summary>
+    /// Registers a callback that notifies the <see cref="ServingLane"/> when the handler has completed.
+    /// </summary>
     public void Await(ValueTask<TransportReply> reply)
     {
         _reply = reply.GetAwaiter();

@@ -108,7 +108,7 @@ internal unsafe struct GuestInstance
 
         if (!payload.IsPresent)
         {
-            // Distinguishes a missing payload (address 0) from an empty one.
+            // Pass address 0, so that the guest can distinguish a missing payload from an empty one.
             Span<RawValue> none = [default, default];
             return Call(function.ExportName, function.SlotCount, none, out failure);
         }

@@ -18,7 +18,7 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
 
     internal nint Pointer => handle;
 
-    /// <summary>Links a module that has passed the inspection.</summary>
+    /// <summary>Resolves the imports of a module that has already been validated.</summary>
     internal static PrelinkedModule Link(WasmEngine engine, CompiledModule module)
     {
         nint prelinked = 0;

@@ -5,8 +5,8 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// A compiled module, with ownership of its native handle. Thread-safe, but it must not be disposed
-/// while its pointer is in use.
+/// A compiled WebAssembly module that owns its native handle. Thread-safe, but the module must not
+/// be disposed while its pointer is in use.
 /// </summary>
 internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
 {

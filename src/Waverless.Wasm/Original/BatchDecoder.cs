@@ -6,9 +6,9 @@ namespace Waverless.Wasm.Original;
 
 /// <summary>
 /// Decodes a batch of the original Waverless ABI: an array <c>[count, op...]</c> of little-endian
-/// 32-bit integers. A SET has 5 integers, a GET 4, a DELETE 3 and a LOCK 5. An unlock has 4
-/// integers in the original guest library, but the original host reads 5. The decoder tries 5 first
-/// and then 4, and uses the length with which the operations fill the array exactly.
+/// 32-bit integers. A SET has 5 integers, a GET 4, a DELETE 3 and a LOCK 5. The original guest
+/// library writes 4 integers for an unlock, but the original host reads 5. The decoder therefore
+/// assumes 5, and tries 4 if the operations do not fill the array exactly.
 /// </summary>
 internal static class BatchDecoder
 {

@@ -84,8 +84,8 @@ internal static class WasiPoll
             return;
         }
 
-        // A timer may fire slightly early, and the wait ends at the deadline. The clock is
-        // therefore checked after each wait.
+        // A wait can end too soon, because a timer may fire early or the invocation's deadline may
+        // come first. Check the clock after each wait.
         var time = guest.App.Time;
         var wanted = TimeSpan.FromTicks((long)Math.Min(nanoseconds / 100, (ulong)SleepMax.Ticks));
         var start = time.GetTimestamp();

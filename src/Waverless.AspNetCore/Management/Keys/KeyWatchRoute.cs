@@ -39,8 +39,8 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
     }
 
     /// <summary>
-    /// Watches all partitions. Ends when one of them can no longer be watched, because the client
-    /// would otherwise miss its changes without notice.
+    /// Watches the given partitions. Ends as soon as one partition can no longer be watched,
+    /// because the client would otherwise miss changes without noticing.
     /// </summary>
     private async Task WatchAllAsync(
         IEnumerable<PartitionId> partitions,

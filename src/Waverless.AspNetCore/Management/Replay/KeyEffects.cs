@@ -63,7 +63,8 @@ internal static class KeyEffects
     }
 
     /// <summary>
-    /// Writes the list of changes and adds to each change the functions that it started.
+    /// Writes a list of key changes. Each change is extended with the functions that the change
+    /// triggered.
     /// </summary>
     public static void Write(Utf8JsonWriter json, JsonElement read, ILookup<ulong, string> setOff)
     {

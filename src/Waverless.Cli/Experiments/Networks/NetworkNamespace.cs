@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace Waverless.Cli.Experiments.Networks;
 
 /// <summary>
-/// A Linux network namespace. It has no name, and belongs to a child process that ends when its input ends.
-/// The kernel therefore removes the namespace and its devices even if the tool is killed.
+/// An unnamed Linux network namespace, owned by a child process that exits when its standard input is
+/// closed. The kernel therefore removes the namespace and its devices even if this tool is killed.
 /// </summary>
 internal sealed class NetworkNamespace : IAsyncDisposable
 {

@@ -56,8 +56,8 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
         await ExpectAsync(search, $"Note {StoredNotes}");
         await ExpectAsync(preview, Html);
 
-        // Another user writes the new notes, so that lists and searches have the same results in all
-        // runs.
+        // New notes are written by a second user, so that the first user's lists and searches
+        // return the same results in every run.
         var write = Create(0, await RetryAsync(() => RegisterAsync(nodes[0], ct), time, ct));
         HttpCall[] mix =
         [
@@ -73,8 +73,8 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
     }
 
     /// <summary>
-    /// Waits until a request succeeds on each node. The nodes then have the connections that the
-    /// current scheduler needs.
+    /// Waits until a request has succeeded on each node, so that the connections between the nodes
+    /// are open before the measurement starts.
     /// </summary>
     /// <exception cref="ToolException">The request did not succeed in time.</exception>
     public Task ConnectAsync(
@@ -148,8 +148,8 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
         );
 
     /// <summary>
-    /// Repeats a step until it succeeds. New nodes need time to find each other, and the lists are
-    /// updated after the request that changed a note.
+    /// Repeats a step until it succeeds. A step can fail at first, because new nodes need time to
+    /// find each other and because the lists of notes are updated asynchronously.
     /// </summary>
     private static async Task<string> RetryAsync(
         Func<Task<string>> step,

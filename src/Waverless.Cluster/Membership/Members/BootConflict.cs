@@ -4,10 +4,10 @@ namespace Waverless.Cluster.Membership;
 internal static class BootConflict
 {
     /// <summary>
-    /// Returns whether the other process has certainly ended. That is the case if it had the
-    /// address of this node, on which only one process can listen, or if it is marked as down or
-    /// has left. This node then takes a higher boot number. Otherwise, another process with the
-    /// same id is running. The process that started later continues, and this one stops.
+    /// Returns whether another process with this node's id and a higher boot number has certainly
+    /// ended. That is the case if the other process is marked as down, has left, or had this node's
+    /// address, on which only one process can listen. If the result is true, this node takes an
+    /// even higher boot number. If it is false, this node stops.
     /// </summary>
     public static bool IsOver(MemberRecord other, MemberRecord self) =>
         other.Profile.Address == self.Profile.Address || !other.IsPresent;

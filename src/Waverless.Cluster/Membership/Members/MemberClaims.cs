@@ -17,7 +17,7 @@ internal sealed class MemberClaims(
     private readonly List<MemberEntry> _suspects = [];
 
     /// <summary>
-    /// Number of claims about new nodes that were ignored because the view was full.
+    /// Number of claims about new nodes that were ignored because the member table was full.
     /// </summary>
     public long Ignored { get; private set; }
 
@@ -58,9 +58,7 @@ internal sealed class MemberClaims(
         }
     }
 
-    /// <summary>
-    /// Marks suspected nodes as out if they have not refuted the suspicion in time.
-    /// </summary>
+    /// <summary>Marks suspected nodes as down if they have not refuted the suspicion in time.</summary>
     public void EndSuspicions(TimeSpan now)
     {
         for (var i = _suspects.Count - 1; i >= 0; i--)
@@ -212,8 +210,7 @@ internal sealed class MemberClaims(
     }
 
     /// <summary>
-    /// Tries to reach a node that this node has marked as down, because another node reports it as
-    /// running.
+    /// Tries to reach a node that is marked as down here but that another node reports as running.
     /// </summary>
     private void NoteSign(TimeSpan now, MemberEntry entry, MemberRecord claim)
     {

@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Ensures that the metadata contains the latest map that any node has read. If the disk of the
-/// metadata was lost or restored from a backup, the nodes restore the map.
+/// Ensures that the cluster's metadata contains the latest placement map that any node has read. If
+/// the metadata was lost or restored from a backup, the nodes write their copy of the map back.
 /// </summary>
 /// <param name="store">The cluster's metadata.</param>
 /// <param name="homes">The map of this node.</param>
@@ -29,14 +29,15 @@ internal sealed class MapRecovery(
     private ImmutableArray<NodeId> _awaited = [];
 
     /// <summary>
-    /// The nodes that must start before the first map is created. Empty if there are none.
+    /// The nodes that must start before the cluster's first placement map is created. Empty if
+    /// there are none.
     /// </summary>
     public ImmutableArray<NodeId> Awaited => _awaited;
 
     /// <summary>Whether this node has restored a map that the metadata had lost.</summary>
     public bool HasPutBack { get; private set; }
 
-    /// <summary>Merges the map in the metadata with the map of this node.</summary>
+    /// <summary>Merges this node's placement map with the one in the cluster's metadata.</summary>
     /// <returns>
     /// The resulting map in the metadata. Null if neither the metadata nor this node has a map.
     /// </returns>
@@ -94,8 +95,8 @@ internal sealed class MapRecovery(
     }
 
     /// <summary>
-    /// Creates the first map of a new cluster when all nodes of the cluster file have started. A
-    /// node that has not started yet might have the map of an existing cluster.
+    /// Creates the first placement map of a new cluster. Waits until all nodes in the cluster file
+    /// have started, because one of them might have the map of an existing cluster.
     /// </summary>
     /// <returns>The new map, or the map that another node has restored in the meantime.</returns>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>

@@ -9,8 +9,8 @@ using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Reads and writes the map and the node records in the cluster's metadata. The map is replaced
-/// only by compare-and-set.
+/// Reads and writes the placement map and the node records in the cluster's metadata. The map is
+/// replaced only by compare-and-set.
 /// </summary>
 internal sealed class MapStore(IKvStore store)
 {
@@ -18,7 +18,7 @@ internal sealed class MapStore(IKvStore store)
     public IAsyncEnumerable<KvChange> WatchAsync(Revision after, CancellationToken ct) =>
         store.WatchAsync(after, 0, ct);
 
-    /// <summary>Returns the map and its revision, or null if there is no map.</summary>
+    /// <summary>Returns the placement map and its revision, or null if there is no map.</summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<(PlacementMap Map, ulong Number)?> FindMapAsync(CancellationToken ct)
     {
@@ -30,14 +30,16 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Returns whether this metadata was created together with the cluster. False if it lost its
-    /// map and the nodes restored it.
+    /// Returns whether the metadata was created together with the cluster. False if the placement
+    /// map was lost and the nodes restored it.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> IsFoundedAsync(CancellationToken ct) =>
         (await store.GetAsync(MoveKeys.Founded, new ArrayBufferWriter<byte>(), ct)).Found;
 
-    /// <summary>Writes the map. Returns false if the metadata already contains a map.</summary>
+    /// <summary>
+    /// Writes the placement map. Returns false if the metadata already contains a map.
+    /// </summary>
     /// <param name="map">The map.</param>
     /// <param name="isFirst">Whether the cluster is new. False if the map was lost.</param>
     /// <param name="ct">Cancels the operation.</param>
@@ -55,8 +57,9 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the map, if it is unchanged, the given nodes have not registered again, and the
-    /// record of the node that gets shards is unchanged.
+    /// Replaces the placement map if three conditions hold. The stored map still has the revision
+    /// <paramref name="number"/>. No node in <paramref name="greetings"/> has registered again. The
+    /// record of <paramref name="target"/>, the node that receives shards, is unchanged.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<CommitStatus> ReplaceMapAsync(
@@ -143,9 +146,9 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the record of a node. Returns false if this record or the record of the node in
-    /// <c>other</c> was changed in the meantime, or if the outcome is unknown. The caller must then read
-    /// the record again.
+    /// Replaces the record of a node. Returns false if the outcome is unknown, or if the record was
+    /// changed in the meantime. A change to the record of the node <paramref name="other"/> has the
+    /// same effect. After a result of false, the caller must read the record again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> PutMemberAsync(

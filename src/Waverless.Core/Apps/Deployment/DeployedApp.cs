@@ -159,8 +159,9 @@ internal sealed class DeployedApp
     }
 
     /// <summary>
-    /// Adds a reference without a check. Used for calls made by functions that are still running
-    /// while the node stops: no version is unloaded before the last function has ended.
+    /// Adds a reference without checking whether the version is being unloaded. Used for calls that
+    /// running functions make while the node stops. This is safe, because a stopping node unloads
+    /// no version until its last function has ended.
     /// </summary>
     public void EnterNested() => Interlocked.Increment(ref _references);
 

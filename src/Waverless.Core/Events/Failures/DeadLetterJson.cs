@@ -88,8 +88,8 @@ internal static class DeadLetterJson
     }
 
     /// <summary>
-    /// Writes UTF-8 text as a string and other bytes as base64, with the suffix <c>Base64</c> on
-    /// the name.
+    /// Writes bytes as a string property if they are valid UTF-8. Otherwise, writes them as base64
+    /// and appends <c>Base64</c> to the property name.
     /// </summary>
     private static void WriteBytes(Utf8JsonWriter json, string name, ReadOnlySpan<byte> bytes)
     {

@@ -12,8 +12,8 @@ internal sealed class LaneFrontier
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // After a restart, the lowest priority whose events have not been read from disk yet. 256 if
-    // all priorities have been read.
+    // The first priority, in numeric order, whose events have not been read from disk since the
+    // restart. 256 if the events of all priorities have been read.
     private int _unknownFrom = byte.MaxValue + 1;
 
     // Priority at which the current read started.
@@ -34,8 +34,8 @@ internal sealed class LaneFrontier
     }
 
     /// <summary>
-    /// Adds the position of an event that was just committed. Returns false if the event stays on
-    /// disk for now, or if it was read from disk before its commit was announced.
+    /// Adds the position of an event that was just committed. Returns false if the event must not be
+    /// added to memory: either it stays on disk for now, or a read from disk has already loaded it.
     /// </summary>
     public bool TryAdvance(in EventPosition position, bool hasRoom)
     {
@@ -90,7 +90,7 @@ internal sealed class LaneFrontier
     /// <summary>Ends a read after all positions of its page have been added.</summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // If the last record of the page was unreadable, its position was not added before.
+        // Add the page's last position, which is still missing if that record was unreadable.
         if (last != default)
         {
             TryAdvanceByRead(last);

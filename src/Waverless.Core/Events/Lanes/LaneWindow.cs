@@ -16,8 +16,8 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
     private ITimer? _timer;
 
     /// <summary>
-    /// Whether events may be taken. If the window is closed and contains events, reading this
-    /// property starts the waiting time.
+    /// Whether the collected events may run now. If events must still wait for their batch to fill,
+    /// reading this property starts the batch timer.
     /// </summary>
     public bool IsOpen
     {
@@ -28,7 +28,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
                 return true;
             }
 
-            // Events that already hold their ordering key do not wait again.
+            // An event that already holds its ordering key does not wait for another batch to fill.
             if (_isOver || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;

@@ -5,17 +5,17 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Sends the events of one partition to the partitions of their target functions, in order. The
-/// target partition stores each event once. The record is then deleted from this partition.
-/// Interrupted transfers are repeated.
+/// Sends the events of a source partition to the partitions of their target functions, in order.
+/// The target partition stores each event once, and the event is then deleted from the source
+/// partition. Interrupted transfers are repeated.
 /// </summary>
 internal sealed class Outbox(PartitionId source, EventParts parts)
 {
     private const int PageMax = 256;
 
     /// <summary>
-    /// Size of the records in bytes at which a commit is full. If a page is larger, the next pages
-    /// contain fewer records.
+    /// Size in bytes at which no more events are added to a commit. If a page of events exceeds
+    /// this size, later pages contain fewer events.
     /// </summary>
     private const int CommitBytesMax = 4 * 1024 * 1024;
 
@@ -131,7 +131,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
             if (isDelayed && !isBounded)
             {
-                // If the target has no room for more delayed messages, they wait in this outbox, in
+                // Delayed messages that exceed the target partition's limit stay in this outbox, in
                 // order.
                 accept.DeferredMax(parts.Deferred.For(isRoot: false), isReserve: true);
                 isBounded = true;

@@ -64,9 +64,9 @@ internal sealed record EventParts
     public required CancellationToken Stopping { get; init; }
 
     /// <summary>
-    /// Maximum time that the completion of an event waits for another commit that can include it.
-    /// Zero if the store does not force commits to the disk, because a separate commit is then
-    /// cheaper than a timer.
+    /// Maximum time that the completion of an event is held back, so that it can be written as part
+    /// of another commit. Zero if the store does not sync commits to disk, because a separate
+    /// commit is then cheaper than a timer.
     /// </summary>
     public TimeSpan CompletionDelay =>
         Engine.Capabilities.HasFlag(StorageCapabilities.SurvivesPowerLoss)

@@ -71,7 +71,8 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            // The lane handles the later events of each ordering key one by one.
+            // Only the first event of each ordering key is handled here. The others are returned to
+            // the lane.
             foreach (var group in WindowGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);
@@ -83,7 +84,8 @@ internal sealed class EventRunner(
 
         if (placer?.MayNotRunHere(function) == true)
         {
-            // A batch cannot run on another node, so each of its events is sent separately.
+            // The function must run on another node. Batches cannot be sent there, so each event is
+            // sent separately.
             function.App.Leave();
             if (events is [var only])
             {
@@ -185,9 +187,8 @@ internal sealed class EventRunner(
     {
         if (!function.Statistics.IsQuick)
         {
-            // The completions of earlier events must not wait for a function that may run for a
-            // long time. A quick function needs no separate write, because its own commit includes
-            // the completions.
+            // This function may run for a long time, so write the pending completions of earlier events
+            // now. For a quick function, they are written as part of the function's own commit.
             lane.Inbox.StartFlush();
         }
 
@@ -256,8 +257,8 @@ internal sealed class EventRunner(
     private bool IsOver(FunctionLane lane) => parts.Tasks.IsStopping || lane.Inbox.Ownership.IsOver;
 
     /// <summary>
-    /// Waits until the commits that contain the events are durable, because the function may have
-    /// effects that remain if the commits are lost.
+    /// Waits until the commits that created the events are durable. Otherwise, the function could
+    /// cause side effects for an event that is then lost in a crash.
     /// </summary>
     private ValueTask ConfirmAsync(FunctionLane lane, PendingEvent pending, EventWindow? window)
     {
@@ -327,7 +328,7 @@ internal sealed class EventRunner(
     }
 
     /// <summary>
-    /// Records the start of a job. Returns false if a user has cancelled the job before.
+    /// Records the start of a job. Returns false if the job has already been cancelled.
     /// </summary>
     private async ValueTask<bool> BeginJobAsync(FunctionLane lane, PendingEvent pending, JobTag job)
     {

@@ -3,7 +3,8 @@ using Waverless.Kv;
 namespace Waverless.History;
 
 /// <summary>
-/// The range of end times and ids in a group of records. Not thread-safe while records are added.
+/// The lowest and highest end time and id in a group of history records. Not thread-safe while
+/// records are being added.
 /// </summary>
 internal sealed class HistoryRange
 {
@@ -26,7 +27,7 @@ internal sealed class HistoryRange
     public long NewestMicros { get; set; } = long.MinValue;
 
     /// <summary>
-    /// Lowest id: the start time of the node and the number of the invocation since then.
+    /// Lowest id. An id consists of the node's start time and the invocation's sequence number.
     /// </summary>
     public (long Boot, ulong Number) First { get; set; } = (long.MaxValue, ulong.MaxValue);
 

@@ -7,9 +7,9 @@ using System.Text;
 namespace Waverless.History;
 
 /// <summary>
-/// Checks whether UTF-8 bytes contain a text, ignoring case. The bytes are first searched for the
-/// longest ASCII part of the text. They are decoded only if this part is found or if the text has
-/// none. Immutable.
+/// Checks whether UTF-8 bytes contain a search string, ignoring case. The bytes are first searched
+/// for the string's longest ASCII substring. They are decoded only if that substring is found or if
+/// the string has no ASCII characters. Immutable.
 /// </summary>
 internal sealed class TextPattern
 {
@@ -17,7 +17,8 @@ internal sealed class TextPattern
 
     private readonly string _text;
 
-    // The ASCII part in lower case, and for each byte the bit that converts a letter to lower case.
+    // _part is the longest ASCII substring of _text, in lower case. _small has one mask for each
+    // byte of _part: CaseBit for a letter, otherwise 0.
     private readonly byte[] _part;
     private readonly byte[] _small;
 
@@ -44,8 +45,8 @@ internal sealed class TextPattern
     }
 
     /// <summary>
-    /// Searches for the ASCII part. Compares its first and last byte at 16 positions at once, and
-    /// compares the whole part only where both match.
+    /// Searches for the pattern's longest ASCII substring. Tests the substring's first and last
+    /// byte at 16 positions at once, and compares the rest only where both bytes match.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool HasPart(ReadOnlySpan<byte> utf8)

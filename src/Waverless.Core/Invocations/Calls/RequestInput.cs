@@ -15,8 +15,9 @@ internal static class RequestInput
     private const byte Separator = (byte)'\n';
 
     /// <summary>
-    /// Media type of payloads that contain a typed client's arguments, encoded like the message of a
-    /// detached call. Only host code and functions can use this media type.
+    /// Media type of a payload that contains the arguments of a typed client's call. The arguments
+    /// are encoded in the same way as for a detached call. Only host code and functions can use
+    /// this media type.
     /// </summary>
     private const string ArgumentsType = "application/vnd.waverless.arguments";
 
@@ -92,7 +93,7 @@ internal static class RequestInput
         }
 
         var stored = RequestValuesJson.Read(call.Payload.Bytes.Slice(0, end));
-        // Drop the user, so that a calling function cannot impersonate one.
+        // Ignore a user in the arguments, so that a calling function cannot impersonate a user.
         return HasArguments(call) ? stored with { User = null } : stored;
     }
 

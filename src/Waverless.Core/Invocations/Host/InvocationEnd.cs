@@ -49,7 +49,7 @@ internal readonly ref struct InvocationEnd(ref readonly FunctionOutcome outcome)
     /// <summary>Data that the invocation exchanged with partitions.</summary>
     public HostTraffic Traffic { get; init; }
 
-    /// <summary>Trace id, and the span of the invocation.</summary>
+    /// <summary>Trace id and span id of the invocation.</summary>
     public TraceRef Trace { get; init; }
 
     /// <summary>

@@ -57,9 +57,9 @@ internal sealed partial class InvocationHost : ITransactionHost
                 return Rejected(conflict);
             }
 
-            // The invocation that has exclusive access to the partition may be waiting for rows that this
-            // function has locked. To avoid a deadlock, roll back, wait without locks, and run the function
-            // again.
+            // Another invocation may have exclusive access to the partition and be waiting for
+            // database rows that this function has locked. To avoid a deadlock, roll back the
+            // transaction, wait for that invocation, and run the function again.
             mustWait = result.IsCompleted && MustWaitForTurn && runner.Turns.IsTaken(Call.Home);
             if (mustWait)
             {

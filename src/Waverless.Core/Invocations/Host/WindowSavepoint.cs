@@ -5,8 +5,8 @@ using Waverless.Kv.Messages;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// A savepoint in the buffered writes of an atomic function with <c>batch</c>. If the current event
-/// fails, its writes are removed. Not thread-safe.
+/// A savepoint in the buffered writes of an atomic function that processes a batch of events. If
+/// one event fails, only the writes for that event are removed. Not thread-safe.
 /// </summary>
 internal sealed class WindowSavepoint(EventWindow window)
 {

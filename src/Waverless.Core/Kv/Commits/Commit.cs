@@ -51,13 +51,13 @@ public sealed partial class Commit
     public int MutationCount { get; private set; }
 
     /// <summary>
-    /// Number of new events and of events accepted from other partitions. Their ordinals start at
-    /// 0.
+    /// Number of events that the commit creates or accepts from other partitions. These events are
+    /// numbered from 0 within the commit.
     /// </summary>
     public int EventCount { get; private set; }
 
     /// <summary>
-    /// Number of operations that complete, reschedule, bury or send events, or that set a cursor.
+    /// Number of operations that complete, reschedule, dead-letter or send events, or that set a cursor.
     /// </summary>
     public int CompletionCount { get; private set; }
 
@@ -77,8 +77,9 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// Period of partition ownership in which this node ran the events that the commit completes. The
-    /// commit fails if this period has ended. Null if the commit completes no events. Not encoded.
+    /// This node's ownership of the partition at the time when it ran the events that the commit
+    /// completes. The commit fails if that ownership has ended. Null if the commit completes no
+    /// events. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 
@@ -101,8 +102,8 @@ public sealed partial class Commit
     internal Waverless.Concurrency.IGuestThreads? GuestThreads { get; set; }
 
     /// <summary>
-    /// Whether the calling thread of the pool has nothing else to do until the commit has ended. The thread
-    /// then waits for the disk itself, which saves two switches between threads. Not encoded.
+    /// Whether the calling thread-pool thread may block until the commit has ended. The thread then
+    /// waits for the disk itself, which saves two thread switches. Not encoded.
     /// </summary>
     internal bool MayBlock { get; set; }
 

@@ -113,8 +113,8 @@ internal readonly ref struct MessageAppender(
     }
 
     /// <summary>
-    /// Returns a hash of the payload. For asynchronous calls, JSON payloads that differ only in
-    /// their formatting have the same hash, as for synchronous calls.
+    /// Returns a hash of the payload. If the message is an asynchronous call, the hash ignores JSON
+    /// formatting, just like the hash of a synchronous call.
     /// </summary>
     private static byte[] FingerprintOf(Message message) =>
         message.Principal is null

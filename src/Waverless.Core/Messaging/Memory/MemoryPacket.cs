@@ -13,8 +13,8 @@ internal sealed record MemoryPacket(MemoryTransport From, MemoryTransport To, us
     public bool IsPost { get; init; }
 
     /// <summary>
-    /// Whether the message represents a closed connection, which is also reported after a process
-    /// has crashed.
+    /// Whether the message signals a closed connection. Such a message is delivered even if its
+    /// sender has crashed.
     /// </summary>
     public bool IsLast { get; init; }
 

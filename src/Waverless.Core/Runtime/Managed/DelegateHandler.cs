@@ -58,7 +58,8 @@ internal sealed class DelegateHandler
             }
         }
 
-        // The payload is read last, so that its errors are reported with those of the parameters.
+        // Read the payload last, so that one response reports the validation errors of both the
+        // payload and the other parameters.
         if (_payloadIndex >= 0)
         {
             arguments[_payloadIndex] = _binders[_payloadIndex](context);

@@ -171,8 +171,8 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     }
 
     /// <summary>
-    /// Waits for a function whose token was cancelled. Returns true if the invocation must end before
-    /// the function.
+    /// Waits for a function whose token was cancelled. Returns true if the invocation must end
+    /// although the function is still running.
     /// </summary>
     private async ValueTask<bool> IsLeftBehindAsync(
         Task running,

@@ -13,7 +13,7 @@ namespace Waverless.Runtime.Managed;
 internal static class SensitiveMembers
 {
     /// <summary>
-    /// Returns a copy of the declaration to which the sensitive members of a JSON type are added.
+    /// Copies a function declaration and adds the sensitive members of a JSON type to the copy.
     /// </summary>
     public static FunctionDeclaration AddTo(FunctionDeclaration declaration, JsonTypeInfo type) =>
         Add(declaration, Of(type));
@@ -27,8 +27,8 @@ internal static class SensitiveMembers
     }
 
     /// <summary>
-    /// Returns a copy of the declaration to which the sensitive parameters of a method are added, together
-    /// with the sensitive members of the parameter types and the return type.
+    /// Copies a function declaration and adds the sensitive parameters of a method to the copy.
+    /// Also adds the sensitive members of the method's parameter types and return type.
     /// </summary>
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     public static FunctionDeclaration AddTo(FunctionDeclaration declaration, MethodInfo method)

@@ -10,7 +10,7 @@ internal sealed class Histogram
 {
     private readonly float[] _counts = new float[LogBuckets.Count];
 
-    /// <summary>Number of values, in which older values have less weight.</summary>
+    /// <summary>Weighted number of values. Older values count less.</summary>
     public float Total { get; private set; }
 
     /// <summary>Mean value. 0 if there are no values.</summary>

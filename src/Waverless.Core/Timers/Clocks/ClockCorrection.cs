@@ -14,8 +14,8 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
     private const int PerCommit = 256;
 
     /// <summary>
-    /// Messages that are due within this time are not changed, because they may run during the
-    /// correction.
+    /// Delayed messages that are due within this many milliseconds are not corrected, because they
+    /// may run while the correction is in progress.
     /// </summary>
     private const long SoonMs = 1_000;
 
@@ -72,9 +72,9 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
     }
 
     /// <summary>
-    /// Returns the corrected state of a timer with an interval. Null if it needs no correction. The
-    /// next occurrence is shifted by one millisecond if it would otherwise repeat a time for which
-    /// the timer has already fired.
+    /// Returns the corrected state of an interval timer, or null if the timer needs no correction.
+    /// The next occurrence is shifted by one millisecond if it would otherwise repeat a time for
+    /// which the timer has already fired.
     /// </summary>
     private TimerRecord? CorrectInterval(TimerRecord timer, long intervalMs)
     {
@@ -99,8 +99,8 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
             return next;
         }
 
-        // Occurrences that had passed when the clock jumped ahead were handled by the misfire
-        // policy.
+        // When the clock jumped ahead, the timer missed some occurrences. Its misfire policy
+        // determined which of them fired.
         var policy = timer.When.Misfire;
         var lastMax = policy == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
         var first = schedule.Due(next, note.FirstMs, lastMax).Last[0];

@@ -5,8 +5,8 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Detects that the clock was set back, or that it was ahead before the node started, and starts
-/// the correction of stored times.
+/// Starts the correction of stored times when the clock is set back, or when the clock was ahead
+/// before the node started.
 /// </summary>
 internal sealed class ClockGuard : IDisposable
 {
@@ -36,7 +36,7 @@ internal sealed class ClockGuard : IDisposable
     }
 
     /// <summary>
-    /// Describes the timers that wait because the clock was set back. Null if there are none.
+    /// Warning that timers are waiting because the clock was set back. Null if no timer is waiting.
     /// </summary>
     public string? Problem
     {
@@ -59,7 +59,7 @@ internal sealed class ClockGuard : IDisposable
 
     /// <summary>
     /// Records which partitions were written while the clock was ahead. Call this before any other
-    /// commit, because the first commit sets the store time back.
+    /// commit, because a commit resets the partition's store time, which this check reads.
     /// </summary>
     /// <exception cref="StorageException">The store has failed.</exception>
     public async Task OpenAsync(CancellationToken ct)
@@ -115,7 +115,7 @@ internal sealed class ClockGuard : IDisposable
 
     /// <param name="partition">The partition.</param>
     /// <param name="clockMs">
-    /// The time that the clock showed before it was set back. 0 if it is unknown.
+    /// Clock time before the clock was set back, in Unix milliseconds. 0 if unknown.
     /// </param>
     /// <param name="ct">Cancels the commit.</param>
     private async Task NoteAsync(PartitionId partition, long clockMs, CancellationToken ct)

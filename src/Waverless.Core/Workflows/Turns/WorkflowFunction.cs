@@ -11,7 +11,9 @@ using Waverless.Runtime.Managed;
 
 namespace Waverless.Workflows;
 
-/// <summary>Adds workflows to a node as functions that messages start and continue.</summary>
+/// <summary>
+/// Creates the function that runs a workflow. Messages to this function start or resume the workflow.
+/// </summary>
 internal static class WorkflowFunction
 {
     /// <summary>Creates the function of a workflow with a result.</summary>
@@ -117,8 +119,8 @@ internal static class WorkflowFunction
     {
         await context.BufferPayloadAsync();
 
-        // The caller must be able to find the workflow immediately, so the workflow's status is written to
-        // the current partition as part of this commit.
+        // Write the workflow's status to the current partition as part of this commit, so that the
+        // caller can find the workflow immediately.
         var host = (IWorkflowHost)context.Host;
         var id = NewIdIn(context.Call.Home, host);
         var message = WorkflowMessage.Start(

@@ -19,7 +19,7 @@ internal sealed partial class WorkflowTurn
     // Whether there are results or effects that must be stored before another step begins.
     private bool _mustSave;
 
-    // Whether the next commit must contain the status, even if the turn does not end with it.
+    // Whether the next commit must write the workflow's status, even if that commit is only a checkpoint.
     private bool _isStatusOutdated;
 
     // Size of the messages and writes in the next commit, in bytes.
@@ -105,8 +105,8 @@ internal sealed partial class WorkflowTurn
             await CheckpointAsync();
         }
 
-        // The final commit of a workflow rewrites all of its records, so pending changes of a large history
-        // are committed separately first.
+        // The final commit of a workflow rewrites all its records. If the history is large, commit
+        // the pending changes first to keep the final commit smaller.
         if (_run.IsOver && _records.Bytes > WorkflowLimits.BytesPerCommit)
         {
             await CheckpointAsync();
@@ -125,7 +125,9 @@ internal sealed partial class WorkflowTurn
             <= WorkflowLimits.WritesPerCommit
         && _effectBytes + bytes <= WorkflowLimits.BytesPerCommit;
 
-    /// <summary>Ends the turn. The node commits the batch after the invocation returns.</summary>
+    /// <summary>
+    /// Ends this turn of the workflow. The node commits the buffered writes after the invocation returns.
+    /// </summary>
     /// <param name="loaded">The workflow, if it can stay in memory. Otherwise null.</param>
     private async ValueTask<InvocationResult> CommitAsync(LoadedWorkflow? loaded)
     {
@@ -142,8 +144,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Commits the progress, but not the completion of the message. After a crash, the workflow continues
-    /// from here.
+    /// Commits the workflow's progress without completing the message that started this turn. After
+    /// a crash, the workflow resumes from this checkpoint.
     /// </summary>
     /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
     private async ValueTask CheckpointAsync(ISharedTransaction? transaction = null)

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Waverless.Generators.Reading.Entities;
 
-/// <summary>Reads the attributes <c>[Index]</c> of a type and its properties.</summary>
+/// <summary>Reads the <c>[Index]</c> attributes on a type and on its properties.</summary>
 internal sealed class IndexReader(
     INamedTypeSymbol type,
     List<IPropertySymbol> properties,

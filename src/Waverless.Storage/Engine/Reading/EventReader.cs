@@ -74,7 +74,10 @@ internal sealed class EventReader(IKeyspaceView keyspace, PartitionKeys keys)
         return ranges;
     }
 
-    /// <summary>Returns the lanes of a state. A lane is one priority of one function.</summary>
+    /// <summary>
+    /// Returns the lanes for events in the given state. A lane contains the events of one function
+    /// that have the same priority.
+    /// </summary>
     private List<Lane> Lanes(EventState state)
     {
         Span<byte> from = stackalloc byte[PartitionKeys.PrefixBytes + 1];

@@ -22,7 +22,7 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
 
     private readonly ConcurrentDictionary<ulong, FunctionAddress> _runs = new();
 
-    /// <summary>Addresses of the functions. Contains one entry per invocation.</summary>
+    /// <summary>Addresses of the overdue functions, with one entry per invocation.</summary>
     public IReadOnlyCollection<FunctionAddress> Functions => [.. _runs.Values];
 
     /// <summary>
