@@ -23,7 +23,7 @@ internal static class DeadLetterFilter
     );
     private static readonly Option<bool?> Parked = new("--parked")
     {
-        Description = "Only parked events, which block their key (true), or only others (false)",
+        Description = "true: only parked events, which block their key. false: no parked events",
     };
 
     public static void AddTo(Command command)

@@ -77,7 +77,7 @@ internal static partial class LeaseLog
     )]
     public static partial void LeaveFailed(ILogger logger, string reason);
 
-    [LoggerMessage(3510, LogLevel.Warning, "Another database server is the primary server now.")]
+    [LoggerMessage(3510, LogLevel.Warning, "The primary database server has changed.")]
     public static partial void ServerChanged(ILogger logger);
 
     [LoggerMessage(

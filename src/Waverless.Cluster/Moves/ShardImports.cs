@@ -132,7 +132,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (!MakeRoom(shards))
             {
-                return Refuse($"the node already receives {MoveLimits.ImportsMax} moves");
+                return Refuse($"the node is already receiving {MoveLimits.ImportsMax} moves");
             }
 
             if (parts.PartitionsOf(shards).Count > 0)

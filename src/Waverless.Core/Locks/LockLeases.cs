@@ -416,7 +416,7 @@ internal sealed partial class LockLeases
     [SuppressMessage(
         "Usage",
         "VSTHRD110:Observe result of async calls",
-        Justification = "The work throws only if the node stops, and this exception is caught."
+        Justification = "The task throws only when the node stops, and that exception is caught."
     )]
     private void Start(Func<Task> work) =>
         Task

@@ -9,7 +9,7 @@ internal static partial class Log
     [LoggerMessage(
         1500,
         LogLevel.Warning,
-        "Functions still run {Timeout} after they were cancelled. Their further writes will fail."
+        "Functions are still running {Timeout} after they were cancelled. Any further writes will fail."
     )]
     public static partial void StopAbandoned(ILogger logger, TimeSpan timeout);
 

@@ -32,7 +32,7 @@ internal static class PartArgument
         {
             why = isAlwaysThere
                 ? null
-                : "not all key patterns of the function contain it; expected a nullable parameter";
+                : "some key patterns of the function lack that placeholder; expected a nullable parameter";
             return why is null
                 ? new Argument(whole, $"{Keys}.GetKeyPart<{part}>(context, {name})")
                 : null;

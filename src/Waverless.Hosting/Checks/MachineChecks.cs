@@ -55,7 +55,7 @@ internal sealed class MachineChecks(NodeFolders folders, NodeFacts facts, TimePr
             : new Finding("disk space", Standing.Warning, found)
             {
                 Means = "Writes fail when the disk is full.",
-                Fix = "Free space on the disk with the data folder.",
+                Fix = "Free up space on the disk that contains the data folder.",
             };
     }
 

@@ -178,7 +178,7 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
             yield return Here(
                 false,
                 "memory_high",
-                "The process uses more than 90 % of its memory."
+                "The process uses more than 90 % of its memory limit."
             );
         }
 

@@ -24,7 +24,7 @@ internal static partial class Log
         1401,
         LogLevel.Warning,
         "Function {Function} is still running after its invocation {Invocation} ended with {Status}. "
-            + "It should observe its CancellationToken. Functions in this state: {Abandoned}."
+            + "It should observe its CancellationToken. Number of functions in this state: {Abandoned}."
     )]
     public static partial void FunctionAbandoned(
         this ILogger log,

@@ -44,7 +44,7 @@ internal sealed class IndexReader(
     )
     {
         var reason =
-            names is null ? "names properties on a property; put it on the type"
+            names is null ? "is on a property but lists property names; put it on the type"
             : names.Length == 0 ? "must name properties, as in [Index(nameof(Room))]"
             : names.Length > PropertiesMax ? $"has more than {PropertiesMax} properties"
             : names.Distinct().Count() < names.Length ? "contains a property twice"
