@@ -76,7 +76,7 @@ public static class WaverlessPostgresExtensions
             ((FunctionDatabase)provider.GetRequiredService<ITransactionScope>()).Begin()
         );
 
-        // The node can load its copy of the partitions again, so it needs no data folder.
+        // The node can reload its partitions from the database, so it needs no data folder.
         return builder.Configure(options =>
         {
             if (options.DataFolder == WaverlessOptions.DataFolderDefault)

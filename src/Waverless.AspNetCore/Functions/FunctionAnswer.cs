@@ -67,7 +67,7 @@ internal static class FunctionAnswer
                 or StatusCodes.Status304NotModified
         )
         {
-            // These responses have neither a body nor a length.
+            // Responses with status 204 or 304 have neither a body nor a Content-Length header.
             return Task.CompletedTask;
         }
 
@@ -109,7 +109,7 @@ internal static class FunctionAnswer
         return ProblemWriter.WriteAsync(context, kind, detail);
     }
 
-    /// <summary>Rejects a request without an invocation.</summary>
+    /// <summary>Rejects a request before any function is invoked.</summary>
     public static Task RefuseAsync(HttpContext context, ProblemKind kind, string? detail) =>
         ProblemWriter.WriteAsync(context, kind, detail);
 

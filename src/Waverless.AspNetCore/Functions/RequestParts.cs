@@ -10,7 +10,9 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Reads the parts of a request that a function receives.</summary>
 internal static class RequestParts
 {
-    /// <summary>Returns the values. Null if the function reads none.</summary>
+    /// <summary>
+    /// Returns the request values that a function reads. Null if the function reads none.
+    /// </summary>
     public static RequestValues? Read(
         HttpContext context,
         DeployedFunction function,

@@ -1,6 +1,6 @@
 namespace Waverless.Cli.Terminals;
 
-/// <summary>The meaning of a text, which determines its colour on a terminal.</summary>
+/// <summary>The meaning of a piece of output, which determines its colour on a terminal.</summary>
 internal enum Tone
 {
     Plain,

@@ -108,7 +108,8 @@ internal sealed class ClusterCatalog(
 
     private async Task FollowAsync(CancellationToken ct)
     {
-        // The scans find everything up to this position, and the watch finds all later changes.
+        // The catalog scans below find all changes up to this position. The watch that starts at this
+        // position finds all later changes.
         var position = await catalog.GreetAsync(self, ct);
         await foreach (var (key, text) in catalog.AcksAsync(ct))
         {
@@ -167,7 +168,9 @@ internal sealed class ClusterCatalog(
         }
     }
 
-    /// <summary>Applies a change. Returns false if this node could not apply it.</summary>
+    /// <summary>
+    /// Applies a change of the cluster's catalog to this node. Returns false if that fails.
+    /// </summary>
     private async Task<bool> ApplyAsync(KvChange change, CancellationToken ct)
     {
         var key = change.Key.ToString();
@@ -275,8 +278,8 @@ internal sealed class ClusterCatalog(
     }
 
     /// <summary>
-    /// Runs a step of a deployment, unless it was already completed, and acknowledges it. Returns
-    /// whether the step succeeded.
+    /// Runs a deployment step, unless the step is already complete, and sends this node's
+    /// acknowledgement. Returns whether the step succeeded.
     /// </summary>
     private async Task<bool> SayAsync(
         AppRecord record,

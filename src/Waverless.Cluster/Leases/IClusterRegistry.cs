@@ -54,11 +54,11 @@ internal interface IClusterRegistry
 /// <param name="Version">Increases with each change of an owner.</param>
 /// <param name="Server">
 /// Identifies the history of the database. Changes when another server has replaced the primary
-/// server. Empty if the database does not provide it.
+/// server. Empty if the database provides no such id.
 /// </param>
 /// <param name="Nodes">The registered nodes, including this one.</param>
 /// <param name="Shards">
-/// Owner of each shard. The last one is <see cref="PartitionOwners.MetadataShard"/>.
+/// Owner of each shard. The last element is the owner of <see cref="PartitionOwners.MetadataShard"/>.
 /// </param>
 internal sealed record RegistryView(
     long Version,
@@ -69,8 +69,10 @@ internal sealed record RegistryView(
 
 /// <summary>A node in the registry.</summary>
 /// <param name="Node">Id, address and roles.</param>
-/// <param name="Life">Increases when other nodes have removed the node.</param>
-/// <param name="Beat">Increases with each renewal.</param>
+/// <param name="Life">
+/// Counter that increases each time other nodes remove this node from the cluster.
+/// </param>
+/// <param name="Beat">Counter that increases each time the node renews its registration.</param>
 /// <param name="IsReady">Whether the node may receive shards.</param>
 /// <param name="IsLeaving">Whether the node is being taken out of service.</param>
 internal sealed record RegisteredNode(

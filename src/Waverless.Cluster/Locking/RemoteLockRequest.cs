@@ -7,7 +7,7 @@ internal sealed class RemoteLockRequest(LockHolder holder, long now)
 {
     public LockHolder Holder => holder;
 
-    /// <summary>Timestamp of the last request for the lock.</summary>
+    /// <summary>Timestamp at which the other node last asked for this lock.</summary>
     public long Asked { get; set; } = now;
 
     /// <summary>

@@ -7,8 +7,8 @@ internal static class MoveKeys
     public const string Map = "map";
 
     /// <summary>
-    /// Key that exists if this metadata was created together with the cluster. It is missing if the
-    /// metadata lost its map and the nodes restored it.
+    /// Key that exists if the metadata was created together with the cluster. The key is missing if
+    /// the map was lost and the nodes restored the map.
     /// </summary>
     public const string Founded = "founded";
 
@@ -21,9 +21,9 @@ internal static class MoveKeys
     public static string MemberOf(NodeId node) => MemberPrefix + node;
 
     /// <summary>
-    /// Returns the key of a node's registration. A node writes it when it starts to follow the map,
-    /// and before it deletes partitions that a move may be about to assign to it. A move succeeds
-    /// only if the key is unchanged.
+    /// Returns the key of a node's registration. A move to or from the node succeeds only if this key
+    /// has not changed during the move. The node writes the key when it starts to follow the map, and
+    /// before it deletes partitions that an unfinished move could still assign to the node.
     /// </summary>
     public static string GreetingOf(NodeId node) => "greeting/" + node;
 }

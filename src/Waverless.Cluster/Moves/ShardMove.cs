@@ -6,9 +6,10 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// One move of shards from this node to another one. All data is copied while commits continue, and
-/// then the changed records, several times. After that, the shards are closed, the rest is copied,
-/// and the map is changed. The change of the map is the moment at which the owner changes.
+/// One move of shards from this node to another node. First, all data is copied while commits
+/// continue. Records that changed meanwhile are copied in several more rounds. Then the shards are
+/// closed, the remaining changes are copied, and the map is changed. The target owns the shards from
+/// the moment the map changes.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="shards">The shards to move.</param>
@@ -91,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // Close the shards even if the move had not closed them yet, because their events may already be
-        // paused.
+        // The move may have paused the shards' events without closing the shards yet. Close the
+        // shards in that case too.
         Close();
     }
 
@@ -106,7 +107,7 @@ internal sealed class ShardMove(
 
     private int TouchedCount() => _partitions.Sum(partition => partition.TouchedCount);
 
-    /// <summary>Stops commits to the shards, and stops their events.</summary>
+    /// <summary>Stops the processing of the shards' events, and makes the shards reject commits.</summary>
     private async Task CloseAsync()
     {
         foreach (var partition in parts.PartitionsOf(shards))
@@ -205,7 +206,8 @@ internal sealed class ShardMove(
     }
 
     /// <summary>
-    /// Sends a request, and retries it. A repeated request has no further effect.
+    /// Sends a request to the target node, and retries after transport errors. A duplicate request
+    /// has no further effect.
     /// </summary>
     private async Task<ImportReply> AskAsync(ushort kind, IMessage message)
     {
@@ -267,8 +269,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read the target's record before the map. If the target has begun to leave, no earlier attempt can
-        // still succeed, so the map that is read afterwards shows the final outcome.
+        // Read the target node's record before the map. If the target has begun to leave, no earlier
+        // attempt to change the map can still succeed, so the map that is read afterwards shows the
+        // final outcome.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -302,8 +305,8 @@ internal sealed class ShardMove(
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The node has registered again. Earlier attempts required its previous registration, so
-                // none of them can still succeed.
+                // The node has registered again. Earlier attempts to change the map required the
+                // node's previous registration, so none of those attempts can still succeed.
                 throw new MoveFailedException(
                     $"node {greeting.Node} has registered again during the move"
                 );

@@ -52,8 +52,8 @@ public sealed class WarmApps
     }
 
     /// <summary>
-    /// Creates an instance from hashes of apps, of which only the upper half is used, and their
-    /// instance counts.
+    /// Creates an instance from app hashes and instance counts. Only the upper 32 bits of each hash
+    /// are used.
     /// </summary>
     internal static WarmApps OfHashes(IEnumerable<(ulong Hash, int Instances)> apps)
     {

@@ -6,8 +6,8 @@ namespace Waverless.Diagnostics;
 internal static class TimeBuckets
 {
     /// <summary>
-    /// Boundaries for durations that can be microseconds, such as functions and key-value
-    /// operations.
+    /// Boundaries for operations that can take only microseconds, such as function calls and
+    /// key-value operations.
     /// </summary>
     public static readonly InstrumentAdvice<double> FromMicroseconds = new()
     {

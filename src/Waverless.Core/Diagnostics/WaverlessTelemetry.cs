@@ -57,7 +57,7 @@ public static class WaverlessTelemetry
     public const string KvDuration = "waverless.kv.operation.duration";
 
     /// <summary>
-    /// Counter in bytes: keys and values, by app and direction (read or written).
+    /// Counter in bytes: size of the keys and values accessed, by app and direction (read or written).
     /// </summary>
     public const string KvBytes = "waverless.kv.bytes";
 
@@ -146,7 +146,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge in seconds: waiting time of the oldest event in memory, by app.</summary>
     public const string EventAge = "waverless.event.age";
 
-    /// <summary>Gauge in bytes: events in the memory of an app's fullest lane, by app.</summary>
+    /// <summary>
+    /// Gauge in bytes: size of the events that an app's fullest lane holds in memory, by app.
+    /// </summary>
     public const string LaneBytes = "waverless.event.lane.size";
 
     /// <summary>Gauge: delayed messages in an app's fullest partition, by app.</summary>

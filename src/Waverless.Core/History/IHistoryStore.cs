@@ -22,7 +22,7 @@ internal interface IHistoryStore : IDisposable
     bool Append(IReadOnlyList<byte[]> records);
 
     /// <summary>
-    /// Passes records to a search, newest first. Records that cannot be results may be skipped.
+    /// Passes records to a search, newest first. Records that cannot match the search may be skipped.
     /// </summary>
     void Read(IHistorySearch search);
 }

@@ -10,7 +10,7 @@ internal static class JobLimits
     /// </summary>
     public const int ResultBytesMax = IdempotencyLimits.AnswerBytesMax;
 
-    /// <summary>Maximum length of an error or of a text that describes the progress.</summary>
+    /// <summary>Maximum number of characters in an error message or a progress description.</summary>
     public const int TextCharsMax = 1_024;
 
     /// <summary>Maximum number of jobs that one request reads from a partition.</summary>
@@ -35,8 +35,7 @@ internal static class JobLimits
     public static readonly TimeSpan CancelInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Time for which a reader waits for a new job that another partition has sent and that has not
-    /// arrived yet.
+    /// Maximum time that a read waits for a new job to arrive from the partition that enqueued the job.
     /// </summary>
     public static readonly TimeSpan ArrivalMax = TimeSpan.FromSeconds(2);
 

@@ -19,7 +19,7 @@ internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) 
     /// <summary>Whether a user has cancelled the job.</summary>
     public bool IsCancelled => _isCancelled;
 
-    /// <summary>Cancels the function. Has no effect if it has ended.</summary>
+    /// <summary>Cancels the job's function. Has no effect if the function has already ended.</summary>
     public void Cancel()
     {
         _isCancelled = true;

@@ -5,16 +5,17 @@ using Waverless.Events;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Marks a message as a job. Stored in <see cref="EventRecord.Key"/>, which earlier versions ignore for
-/// messages. The text consists of lines: <c>job</c>, and the properties. The HTTP request that the
-/// function reads can follow.
+/// Marks a message as a job. The tag is stored in <see cref="EventRecord.Key"/>, which earlier versions of
+/// Waverless ignore for messages. The encoded tag has the line <c>job</c>, then one line each for the key,
+/// the two functions and the user. If the function reads the HTTP request, the request follows these lines.
 /// </summary>
-/// <param name="Key">Key of the job's id.</param>
+/// <param name="Key">The <see cref="JobId.Key"/> part of the job's id.</param>
 /// <param name="Then">Function that runs after a success. Null if there is none.</param>
 /// <param name="OnFailure">Function that runs after the last failure. Null if there is none.</param>
 /// <param name="User">User that can read the job over HTTP. Null if there is none.</param>
 /// <param name="Caller">
-/// Workflow that called the function. Null for a job. A call has no status of its own, and its key is empty.
+/// Workflow that called the function. Null for an ordinary job. A call from a workflow has no job
+/// status, and its <paramref name="Key"/> is empty.
 /// </param>
 internal sealed record JobTag(
     string Key,
@@ -52,7 +53,8 @@ internal sealed record JobTag(
     }
 
     /// <summary>
-    /// Returns the HTTP request that a message contains, with or without a tag. Empty if there is none.
+    /// Returns the HTTP request that is stored with a message, whether or not the message is a job.
+    /// Empty if there is no request.
     /// </summary>
     /// <param name="key">Key of the event's record.</param>
     public static ReadOnlyMemory<byte> RequestIn(ReadOnlyMemory<byte> key)
@@ -65,7 +67,7 @@ internal sealed record JobTag(
         return key.Span.StartsWith("{"u8) ? key : default;
     }
 
-    /// <summary>Returns the key for the event's record.</summary>
+    /// <summary>Encodes this tag as the value for <see cref="EventRecord.Key"/>.</summary>
     /// <param name="request">HTTP request that the function reads. Empty if there is none.</param>
     public byte[] Encode(ReadOnlySpan<byte> request = default)
     {

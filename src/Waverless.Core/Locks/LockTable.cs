@@ -142,7 +142,9 @@ internal sealed class LockTable
         }
     }
 
-    /// <summary>Returns whether a lock was not released yet.</summary>
+    /// <summary>
+    /// Returns whether a holder is still in its lock's queue, which it is until it is released.
+    /// </summary>
     public bool IsHeld(LockHolder holder)
     {
         lock (_lock)
@@ -160,7 +162,7 @@ internal sealed class LockTable
         }
     }
 
-    /// <summary>Returns functions that wait for locks, at most the given number.</summary>
+    /// <summary>Returns up to <paramref name="max"/> waits of functions for locks.</summary>
     /// <param name="bootId">Boot id of this node.</param>
     /// <param name="max">Maximum number of waits.</param>
     public List<LockWait> Waits(ulong bootId, int max)

@@ -37,8 +37,8 @@ internal interface IClusterConnection : IDisposable
     bool IsServed(PartitionId partition);
 
     /// <summary>
-    /// Offers the node's services to the other nodes. Called once. The other nodes can use the
-    /// services after the member was started.
+    /// Offers this node's services to the other nodes. Called once. The services become available
+    /// when the returned <see cref="IClusterMember"/> is started.
     /// </summary>
     IClusterMember Join(NodeServices services);
 }

@@ -8,9 +8,9 @@ namespace Waverless.Runtime;
 public static class FunctionContextEventExtensions
 {
     /// <summary>
-    /// Starts the processing of an event in a function with <c>batch</c>. Writes that an atomic
+    /// Starts processing an event in a function with the <c>batch</c> setting. Writes that an atomic
     /// function makes after this call belong to the event and are discarded if the event fails.
-    /// Writes made before the first event belong to the whole invocation.
+    /// Writes made before the first call of this method belong to the whole invocation.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="item">One of the invocation's events. Events must be started in order.</param>

@@ -4,8 +4,8 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Caches the layouts of recent views, both of the whole cluster and of the nodes that match the
-/// affinity of a function. Thread-safe without locks.
+/// Caches the <see cref="ClusterLayout"/> of recent cluster snapshots. A layout covers either all
+/// nodes or the nodes that match a function's affinity. Thread-safe without locks.
 /// </summary>
 internal sealed class LayoutCache
 {

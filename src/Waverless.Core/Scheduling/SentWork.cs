@@ -13,8 +13,8 @@ internal sealed class SentWork
     /// <summary>Number of buckets, and therefore of nodes that can be distinguished.</summary>
     public const int NodesMax = 1024;
 
-    // The upper half is the time in ticks of 1/64 ms, the lower half is the work in ms as a float,
-    // so that both change atomically. The time overflows after two years.
+    // Each bucket packs two values into 64 bits, so that both change atomically. The upper half is the time
+    // in ticks of 1/64 ms, which overflows after two years. The lower half is the work in ms as a float.
     private const double TicksPerMs = 64;
     private readonly ulong[] _buckets = new ulong[NodesMax];
 

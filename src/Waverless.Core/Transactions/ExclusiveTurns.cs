@@ -123,8 +123,8 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Admits the first waiter, or all waiters before the next one that requests the exclusive
-    /// turn.
+    /// Admits the first waiter if it requests the exclusive turn. Otherwise, admits all waiters that
+    /// are ahead of the first request for the turn.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {
@@ -144,7 +144,7 @@ internal sealed class ExclusiveTurns
         }
     }
 
-    /// <summary>A run that holds the turn or waits in the queue of a partition.</summary>
+    /// <summary>A run that holds a partition's exclusive turn or waits in that partition's queue.</summary>
     internal sealed class Waiter(PartitionId partition, bool wantsTurn)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {

@@ -10,15 +10,15 @@ using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
-/// <summary>Code of a workflow, which gets its input and returns its result as JSON.</summary>
+/// <summary>Code of a workflow. Both the input and the result are JSON.</summary>
 internal delegate Task<InvocationResult> WorkflowCode(
     WorkflowContext flow,
     ReadOnlyMemory<byte> input
 );
 
 /// <summary>
-/// The context of a workflow. Its methods are recorded, so that the workflow can wait for any length of time
-/// and continue after a restart.
+/// The context of a workflow. Calls to its methods are recorded, so that the workflow can wait for
+/// any length of time and continue after a restart.
 /// </summary>
 /// <remarks>
 /// The code of a workflow runs again from its start whenever it continues. Recorded steps are not repeated:
@@ -42,8 +42,8 @@ public sealed partial class WorkflowContext
     public FunctionAddress Function { get; }
 
     /// <summary>
-    /// Time of the last step or event that the workflow received. Use it instead of
-    /// <c>DateTimeOffset.UtcNow</c>.
+    /// Recorded time of the last step result or event that the workflow received. Use this property
+    /// instead of <c>DateTimeOffset.UtcNow</c>.
     /// </summary>
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Turn.Run.NowMs);
 
@@ -54,7 +54,10 @@ public sealed partial class WorkflowContext
     public Random Random =>
         _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")), Turn.Run);
 
-    /// <summary>Cancelled when the workflow is cancelled and its calls have ended.</summary>
+    /// <summary>
+    /// Token that is cancelled once the workflow has been cancelled and the functions that it called
+    /// have ended.
+    /// </summary>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 
     /// <summary>Services of the host. Each attempt of a step has a scope of its own.</summary>
@@ -236,9 +239,9 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Adds writes and messages that are committed together with the workflow's progress. The function must
-    /// declare them, like every other function. Conditions are not supported. To use conditions, call a
-    /// function.
+    /// Adds writes and messages that are committed together with the workflow's progress. Like any
+    /// other function, the workflow must declare the keys that it writes and the functions that it
+    /// sends to. Conditions are not supported. To use conditions, call another function.
     /// </summary>
     /// <param name="batch">Writes and messages. Keys must be in the partition of the workflow.</param>
     /// <exception cref="ArgumentException">The batch has conditions or timers.</exception>

@@ -95,8 +95,9 @@ internal sealed class RequestArgument
     }
 
     /// <summary>
-    /// Returns the start of the C# call with which a generated client adds a header or query parameter. Route
-    /// values are sent as query parameters, which functions read if the request has no route.
+    /// Returns the start of the C# call with which a generated client adds a header or query
+    /// parameter. Clients send route values as query parameters. If a request has no route, the
+    /// function reads its route values from the query.
     /// </summary>
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";

@@ -15,7 +15,7 @@ internal sealed record MemberUse(
     IReadOnlyList<IArgumentOperation> Arguments
 )
 {
-    /// <summary>Name of all constructors.</summary>
+    /// <summary>Member name that the compiler gives to every instance constructor.</summary>
     public const string New = WellKnownMemberNames.InstanceConstructorName;
 
     /// <summary>Full name of the type that declares the member.</summary>
@@ -36,7 +36,10 @@ internal sealed record MemberUse(
                 or "Changed"
                 or "Version";
 
-    /// <summary>Whether the member gets the context, as an argument or from its object.</summary>
+    /// <summary>
+    /// Whether the member can access the workflow context through an argument or through the object
+    /// on which the member is used.
+    /// </summary>
     public bool GetsContext => InputTypes.Any(Symbols.HasContext);
 
     /// <summary>Types of the receiver, the parameters and the arguments.</summary>
@@ -46,7 +49,10 @@ internal sealed record MemberUse(
             .Concat(Parameters.Select(parameter => parameter.Type))
             .Append(Receiver?.Type);
 
-    /// <summary>Returns null if the operation uses no such member.</summary>
+    /// <summary>
+    /// Returns the member use that an operation represents. Null unless the operation is a call, a
+    /// method group, a property read or an object creation.
+    /// </summary>
     public static MemberUse? Of(IOperation? operation) =>
         operation switch
         {
@@ -72,7 +78,9 @@ internal sealed record MemberUse(
             _ => null,
         };
 
-    /// <summary>Creates a diagnostic whose message contains the name of the member and a text.</summary>
+    /// <summary>
+    /// Creates a diagnostic whose message contains the member's name and <paramref name="text"/>.
+    /// </summary>
     public Diagnostic Report(DiagnosticDescriptor rule, string text)
     {
         var name = Member switch

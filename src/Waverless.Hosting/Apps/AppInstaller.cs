@@ -100,8 +100,8 @@ internal sealed class AppInstaller(
     }
 
     /// <summary>
-    /// Installs a package. Loads it before taking the lock, so that a slow load does not delay
-    /// other apps.
+    /// Installs a package. Loads the package before taking the installation lock, so that a slow load
+    /// does not delay the installation of other apps.
     /// </summary>
     private async Task InstallTriedAsync(AppPackage package, CancellationToken ct)
     {
@@ -134,9 +134,9 @@ internal sealed class AppInstaller(
     public void Dispose() => _turn.Dispose();
 
     /// <summary>
-    /// Installs a package while the lock is held. The package is stored before it runs and marked
-    /// as current afterwards, so that after a crash, the node restarts with a version that has run
-    /// before.
+    /// Installs a package. The caller must hold the installation lock. The package is stored before
+    /// it runs, but is marked as current only afterwards. After a crash, the node therefore restarts
+    /// with a version that has run before.
     /// </summary>
     private async Task<DeployedApp> InstallAsync(
         AppPackage package,

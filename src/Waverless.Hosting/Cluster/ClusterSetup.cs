@@ -190,8 +190,8 @@ internal sealed class ClusterSetup(
     }
 
     /// <summary>
-    /// Returns whether all nodes use loopback addresses. Otherwise, a node may not create the
-    /// cluster's authority.
+    /// Returns whether all nodes use loopback addresses. Only then may a node create the cluster's
+    /// certificate authority itself.
     /// </summary>
     private static bool IsLocal(ClusterFile file) =>
         file.Nodes.All(node =>

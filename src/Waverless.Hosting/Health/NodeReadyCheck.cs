@@ -52,8 +52,8 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
             : HealthCheckResult.Unhealthy(concern.Text);
 
     /// <summary>
-    /// Maps apps that could not be loaded to a health status. The node is unhealthy only if it
-    /// serves no other app.
+    /// Returns the health status for a node that could not load some apps. The node is unhealthy if
+    /// it serves no app at all, and degraded otherwise.
     /// </summary>
     private HealthCheckResult Of(IReadOnlyList<KeyValuePair<string, string>> missing) =>
         node.Catalog.Current.Apps.Count == 0

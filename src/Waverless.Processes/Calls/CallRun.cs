@@ -88,15 +88,15 @@ internal sealed class CallRun(
         }
         finally
         {
-            // The host must not be used after this method has returned.
+            // The function's requests must not reach the invocation's host after this method has returned.
             await running.Requests.CloseAsync();
             connection.End(running);
         }
     }
 
     /// <summary>
-    /// Cancels the function. If an event started the function, the call ends only when the function
-    /// has ended, because the event is retried after that.
+    /// Cancels the function. If an event started the function, the call waits until the function has
+    /// stopped, so that the retry of the event does not overlap with this attempt.
     /// </summary>
     private void Interrupt(CancellationToken ct)
     {
@@ -126,11 +126,10 @@ internal sealed class CallRun(
         call.Event is { } record ? new FunctionEvent(record, call.EventId) : null;
 
     /// <summary>
-    /// Converts the result of a process to the result of the invocation. Some failures, such as
-    /// overload, can be detected only by the node, and calls that fail for such a reason are
-    /// retried without counting the attempt. A process can therefore return such a status only if
-    /// the node has sent it to the function during this call. Otherwise, the function counts as
-    /// failed.
+    /// Converts the result of a process to the result of the invocation. Some statuses, such as
+    /// overload, cause a retry that does not count as an attempt. The process may return one of these
+    /// statuses only if the node sent that status to the function during this call. Otherwise, the
+    /// function counts as failed.
     /// </summary>
     private InvocationResult Judge(Result result, ProcessCall running)
     {

@@ -5,7 +5,7 @@ using Waverless.Processes.Packages;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Packs files into one archive, together with the modification time of the app version's files.
+/// Packs files into one archive. The archive also records when the app version's files were last modified.
 /// </summary>
 internal static class PackedFiles
 {
@@ -19,7 +19,7 @@ internal static class PackedFiles
     /// <param name="root">Folder that the paths in the archive are relative to.</param>
     /// <param name="files">Paths of the files.</param>
     /// <param name="date">
-    /// Modification time of the app version's files when the packed files were created.
+    /// Modification time that the app version's files had when <paramref name="files"/> were created.
     /// </param>
     /// <param name="into">Archive to write.</param>
     /// <exception cref="IOException">

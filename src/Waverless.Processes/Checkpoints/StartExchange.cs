@@ -3,7 +3,10 @@ using Waverless.Processes.Packages;
 
 namespace Waverless.Processes.Checkpoints;
 
-/// <summary>Exchanges the start files of one app version with other nodes.</summary>
+/// <summary>
+/// Exchanges the start files of one app version with other nodes. Start files make later processes of
+/// the app start faster (see <see cref="IStartFiles"/>).
+/// </summary>
 /// <param name="cluster">Storage that the nodes share.</param>
 /// <param name="app">Name of the app.</param>
 /// <param name="use">Key that is equal on all nodes that can use the same files.</param>

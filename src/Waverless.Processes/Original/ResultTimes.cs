@@ -10,7 +10,8 @@ internal static class ResultTimes
     private const string Begun = "bf_exec_time";
 
     /// <summary>
-    /// Returns the response with the timestamps. Returns it unchanged if it is not a JSON object.
+    /// Returns a response with timestamp properties added. A response that is not a JSON object is
+    /// returned unchanged.
     /// </summary>
     /// <param name="answer">Response of the function.</param>
     /// <param name="moment">Time of the call in Unix milliseconds.</param>

@@ -10,8 +10,9 @@ internal sealed class PostgresConnections : IAsyncDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Lets the server notice within seconds that the machine of a node has vanished. Otherwise, the
-    /// locks of its last transaction would block other nodes for a long time.
+    /// Session settings that let the database server detect within seconds that a node's machine is
+    /// unreachable. Otherwise, the locks of that node's last transaction would block other nodes for
+    /// a long time.
     /// </summary>
     private const string Session = """
         SET tcp_keepalives_idle = 5;

@@ -46,7 +46,9 @@ internal static class RegistryStatements
         SELECT version, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM wv_cluster
         """;
 
-    /// <summary>Returns the owners, unless their version is still $1.</summary>
+    /// <summary>
+    /// Returns the owner of each shard. Returns no rows if the version of the owners is still $1.
+    /// </summary>
     public const string ReadShards = """
         SELECT node, epoch FROM wv_shard
         WHERE (SELECT version FROM wv_cluster) <> $1 ORDER BY shard
@@ -59,8 +61,8 @@ internal static class RegistryStatements
         """;
 
     /// <summary>
-    /// Starts a change of owners. Only one node changes owners at a time, so the lock is released
-    /// soon if that node is suspended.
+    /// Starts a change of shard owners and locks the version row, so that only one node changes
+    /// owners at a time. The short timeout releases the lock if that node hangs.
     /// </summary>
     public const string BeginAssign = """
         SET LOCAL idle_in_transaction_session_timeout = '5s';

@@ -9,7 +9,8 @@ namespace Waverless.Storage.Postgres.Transfer;
 internal static class StoppedCluster
 {
     /// <summary>
-    /// Opens the database. A host counts as running for some seconds after it was killed.
+    /// Opens the database and checks that no host uses it. A host that was killed counts as running
+    /// for a few more seconds.
     /// </summary>
     /// <exception cref="StorageException">
     /// The database cannot be used, or a host uses it.

@@ -24,8 +24,7 @@ internal static class FirstRevision
     public const long CreationTimeMs = 0;
 
     /// <summary>
-    /// Distance from the last issued number, used if the number computed from the clock is not
-    /// higher.
+    /// Amount that is added to the last issued revision number if the clock does not give a higher number.
     /// </summary>
     private const ulong Gap = 1UL << 40;
 
@@ -59,8 +58,8 @@ internal static class FirstRevision
     }
 
     /// <summary>
-    /// Adds an empty commit with the given number. The change log starts with this commit, and the
-    /// next commit gets the next number.
+    /// Adds an empty commit with the given revision number to a batch. The change log starts with
+    /// this commit, and later revisions continue from its number.
     /// </summary>
     public static void Begin(RecordBatch batch, PartitionKeys keys, ulong number, long storeTimeMs)
     {

@@ -190,8 +190,8 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>
-    /// Completes an import: makes the imported data, which has the given number, available as a
-    /// partition.
+    /// Completes an import. The data that was imported under the partition number
+    /// <paramref name="number"/> becomes available as the partition <paramref name="id"/>.
     /// </summary>
     /// <exception cref="StorageException">
     /// The partition exists already, or the write failed.
@@ -216,14 +216,12 @@ internal sealed class PartitionDirectory(EngineContext context)
         }
     }
 
-    /// <summary>
-    /// Drop the files before deleting the range. Dropping a file can expose older records in other
-    /// files, which the range deletion then removes.
-    /// </summary>
+    /// <summary>Deletes the data of an unfinished import.</summary>
     /// <exception cref="StorageException">The write failed.</exception>
     public void Abandon(uint number)
     {
-        // Must happen first, because a deleted file may have hidden records in other files.
+        // Drop the files before deleting the key range. Dropping a file can expose older records in
+        // other files, which the range deletion then removes.
         MovedKeys.Drop(context.Keyspace, number, wasVisible: false);
         lock (_gate)
         {
@@ -277,8 +275,8 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>
-    /// Adds the deletion of all records with a partition number to a batch. The batch also records
-    /// that the number must not be issued again.
+    /// Makes a batch delete all records that have the given partition number. The batch also records
+    /// that this number must not be issued again.
     /// </summary>
     private void DeleteAll(RecordBatch batch, uint number)
     {
@@ -287,7 +285,7 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>
-    /// Returns the result for commits to an id that no partition can have, or null.
+    /// Returns the rejection for commits to an invalid partition id. Null if the id is valid.
     /// </summary>
     public static CommitResult? RefusalOf(PartitionId id) =>
         id.Number is < 0 or >= PartitionId.CountMax || id.App.Length == 0

@@ -142,7 +142,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
 
     private CommitResult CommitInline(Commit commit)
     {
-        // Another guest can run while this thread waits for the disk.
+        // Let another WebAssembly guest run while this thread waits for the disk.
         var threads = context.Sync ? commit.GuestThreads : null;
         threads?.BeginWait();
         try

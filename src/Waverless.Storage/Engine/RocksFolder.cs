@@ -83,7 +83,8 @@ internal static class RocksFolder
         }
         catch (Exception e) when (e is RocksDbException or StorageException or IOException)
         {
-            // The caller restores a backup, which must also work if the existing store is damaged.
+            // The caller is about to restore a backup. The restore must work even if the existing
+            // store is damaged.
             return 0;
         }
     }
@@ -93,7 +94,7 @@ internal static class RocksFolder
     /// </summary>
     private static RocksDatabase OpenChecked(string folder, RocksTuning tuning)
     {
-        // If the folder cannot be claimed, another engine has it open and RocksDB throws below.
+        // The claim is null if another engine has the folder open. RocksDB then throws below.
         var claim = FolderClaim.Take(folder);
         LogMark? mark = null;
         try

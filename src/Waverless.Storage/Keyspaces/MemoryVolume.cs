@@ -46,7 +46,9 @@ internal sealed class MemoryVolume
         }
     }
 
-    /// <summary>Returns the index of the first record whose key is equal or greater.</summary>
+    /// <summary>
+    /// Returns the index of the first record that does not sort before <paramref name="key"/>.
+    /// </summary>
     public static int LowerBound(ImmutableSortedSet<MemoryRecord> records, MemoryRecord key)
     {
         var index = records.IndexOf(key);

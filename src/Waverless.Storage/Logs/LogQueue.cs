@@ -6,10 +6,9 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Logs;
 
 /// <summary>
-/// Commits of one partition that the engine's copy already contains, but that the shared log has
-/// not confirmed yet. The queue sends one log entry at a time. Commits that arrive meanwhile are
-/// applied at once, and form the next entry. Until the log has confirmed them, normal reads do not
-/// return them.
+/// Queues the commits of one partition that are applied to the local copy of the data but not yet confirmed
+/// by the shared log. The queue sends one log entry at a time. Commits that arrive meanwhile are applied at
+/// once and form the next entry. Normal reads do not see unconfirmed commits.
 /// </summary>
 /// <remarks>
 /// The partition's sequencer serializes the calls that add commits. All other members are
@@ -17,7 +16,9 @@ namespace Waverless.Storage.Logs;
 /// </remarks>
 /// <param name="context">The engine.</param>
 /// <param name="log">Log of the partition.</param>
-/// <param name="announce">Announces the events of a group. Must not block.</param>
+/// <param name="announce">
+/// Reports the events of a commit group to the commit listener. Must not block.
+/// </param>
 /// <param name="settle">
 /// Returns the results of a group to its callers, after the log has confirmed or rejected it.
 /// </param>
@@ -30,7 +31,7 @@ internal sealed class LogQueue(
 {
     private readonly Lock _gate = new();
 
-    // Groups with records, in order, including those that are being sent.
+    // Unconfirmed commit groups that write records, in order, including groups that are being sent.
     private readonly List<LoggedGroup> _unconfirmed = [];
     private List<LoggedGroup> _waiting = [];
     private int _waitingCommits;
@@ -43,8 +44,8 @@ internal sealed class LogQueue(
     private TaskCompletionSource? _changed;
 
     /// <summary>
-    /// Revision of the newest commit in the engine's copy that was added by this queue. 0 if there
-    /// is none.
+    /// Revision of the newest commit that this queue has applied to the local copy of the partition.
+    /// 0 if there is none.
     /// </summary>
     public ulong Applied => Volatile.Read(ref _applied);
 
@@ -66,8 +67,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Adds a group that needs no write to the engine's copy, because the group's records are already
-    /// written or the group has no records.
+    /// Adds a commit group without writing to the local copy of the partition. The group's records
+    /// must already be written, or the group must have no records.
     /// </summary>
     public void Add(LoggedGroup group)
     {
@@ -88,8 +89,9 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Adds a group of commits and writes its records to the engine's copy. If that write fails and the
-    /// commits have no effect, returns the failure, and the caller must complete the commits with it.
+    /// Adds a commit group and writes its records to the local copy of the partition. Returns a
+    /// failure if the write failed and the commits had no effect. The caller must then complete the
+    /// commits with that failure.
     /// </summary>
     public WriteOutcome Write(LoggedGroup group, RecordBatch batch)
     {
@@ -108,7 +110,8 @@ internal sealed class LogQueue(
                 return written;
             }
 
-            // The commit may be durable in the log, but missing in this copy.
+            // The commit may be durable in the shared log, but missing from the local copy of the
+            // partition.
             log.Lose(LogOutcome.Unknown);
         }
 
@@ -127,8 +130,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Returns whether the log has confirmed all commits in the engine's copy. Pass the stamp to
-    /// <see cref="IsUnchanged"/> after the read.
+    /// Returns whether the shared log has confirmed all commits in the local copy of the partition. Call
+    /// this before a read, and pass <paramref name="stamp"/> to <see cref="IsUnchanged"/> afterwards.
     /// </summary>
     public bool IsConfirmed(out long stamp)
     {
@@ -137,14 +140,17 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Returns whether the copy contained only confirmed commits since the stamp was taken.
+    /// Returns whether the local copy of the partition is still valid and has not been written since
+    /// <see cref="IsConfirmed"/> returned <paramref name="stamp"/>.
     /// </summary>
     public bool IsUnchanged(long stamp) => Volatile.Read(ref _written) == stamp && !log.IsLost;
 
     /// <summary>
     /// Opens a snapshot of the engine that contains exactly the confirmed commits of this partition.
     /// </summary>
-    /// <exception cref="StorageException">The copy can no longer be used.</exception>
+    /// <exception cref="StorageException">
+    /// The local copy of the partition can no longer be used.
+    /// </exception>
     public IKeyspaceView OpenConfirmed()
     {
         lock (_gate)
@@ -189,8 +195,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Prepares a write to the engine's copy. Returns whether the group must be sent immediately,
-    /// because no other entry is being sent.
+    /// Prepares to write a commit group to the local copy of the partition. Returns true if no log
+    /// entry is being sent. The caller must then send the group immediately.
     /// </summary>
     private bool Begin(LoggedGroup group)
     {
@@ -199,8 +205,8 @@ internal sealed class LogQueue(
             group.Before = new SharedView(context.Keyspace.OpenSnapshot());
             _unconfirmed.Add(group);
 
-            // Increment the counter before the records are written, so that readers detect unconfirmed
-            // records.
+            // Increment _written before the records are written, so that concurrent readers can
+            // detect that they may have read unconfirmed records.
             Volatile.Write(ref _written, _written + 1);
             var isFirst = !_isSending;
             _isSending = true;
@@ -220,7 +226,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Announces the events of a group, unless earlier events wait for the confirmation of the log.
+    /// Reports the events of a commit group before the log has confirmed the group. Not all groups
+    /// allow this, and it is skipped while earlier groups still wait to report their events.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {
@@ -234,13 +241,13 @@ internal sealed class LogQueue(
             }
         }
 
-        // No other thread announces events now, because all earlier groups are announced.
+        // No other thread can be reporting events now, because all earlier groups have reported theirs.
         announce(group);
         group.IsAnnounced = true;
         group.AnswerEarly();
     }
 
-    /// <summary>Sends entries until no group is waiting.</summary>
+    /// <summary>Sends entries to the shared log until no commit group is waiting.</summary>
     private async Task RunAsync(ValueTask<LogOutcome> sending, List<LoggedGroup> sent)
     {
         while (true)
@@ -339,7 +346,8 @@ internal sealed class LogQueue(
 
         if (!hasRecords && outcome.IsWritten)
         {
-            // The commits changed nothing. Their results are valid only if the copy is current.
+            // The commits changed nothing. Their results are valid only if the local copy of the
+            // partition is up to date.
             outcome = log.ReadOutcome;
         }
 

@@ -21,7 +21,7 @@ internal sealed class LoggedPartitions(
     private readonly Lock _gate = new();
     private readonly Dictionary<PartitionId, Task<Partition>> _opening = [];
 
-    // Newest revision that this node has seen of each partition whose last load failed.
+    // For each partition whose last load failed, the newest revision that this node has seen.
     private readonly ConcurrentDictionary<PartitionId, ulong> _seen = new();
 
     /// <summary>Returns a partition. Creates it in the log if it does not exist.</summary>

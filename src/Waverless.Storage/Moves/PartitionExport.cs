@@ -93,8 +93,8 @@ internal sealed class PartitionExport : IPartitionExport
     }
 
     /// <summary>
-    /// Marks all keys that exist in a deleted range as touched, because they were written after the
-    /// deletion.
+    /// Marks the keys that now exist in a previously deleted range as changed. These keys were
+    /// written after the deletion, so they must be copied again.
     /// </summary>
     private void Touch(byte[] from, byte[] to)
     {

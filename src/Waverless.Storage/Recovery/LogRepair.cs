@@ -29,8 +29,8 @@ internal sealed class LogRepair(string folder)
             var saved = Save(damage.Scan.Files, now);
             var report = Report(damage, saved);
 
-            // The mark is deleted last: until then the store does not open, and the repair can be
-            // run again.
+            // The LogMark file is deleted last. Until then, the store cannot be opened, and an
+            // interrupted repair can be run again.
             Cut(damage);
 
             // The previous incarnation may be lost. Incarnations are times in seconds, so the
@@ -106,7 +106,9 @@ internal sealed class LogRepair(string folder)
         return saved;
     }
 
-    /// <summary>Removes the log after the damage, so that a replay ends there.</summary>
+    /// <summary>
+    /// Truncates the write-ahead log at the damaged position, so that a replay ends there.
+    /// </summary>
     private static void Cut(LogDamage damage)
     {
         var scan = damage.Scan;

@@ -16,7 +16,10 @@ internal abstract class WireChannel
     /// <summary>Counter for the transferred bytes. Null if they are not counted.</summary>
     public Traffic? Traffic { get; set; }
 
-    /// <summary>Whether the protocol can close and reset each direction separately.</summary>
+    /// <summary>
+    /// Whether the protocol can close or reset the incoming and outgoing directions of the channel
+    /// separately.
+    /// </summary>
     public abstract bool EndsByItself { get; }
 
     /// <summary>

@@ -96,9 +96,9 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
     }
 
     /// <summary>
-    /// Returns whether arrays of this length come from the pool. Allocating arrays that fit the
-    /// largest value again and again would cost time for clearing and for full garbage collections.
-    /// Larger arrays would keep too much memory in the pool.
+    /// Returns whether arrays of this length are rented from the pool. Pooling large arrays avoids
+    /// the cost of clearing new arrays and of full garbage collections. Arrays above
+    /// <see cref="PooledBytesMax"/> are not pooled, because the pool would retain too much memory.
     /// </summary>
     private static bool IsPooled(int length) => length is > BytesKept and <= PooledBytesMax;
 }

@@ -142,9 +142,10 @@ internal sealed class ModuleInspector
             : GuestAbi.Original;
 
     /// <summary>
-    /// Returns whether an export is the main function of a program. A <c>main</c> without
-    /// parameters in a module that uses the node's functions is a function of the app: it returns
-    /// its result with <c>write_result</c>, and its return value is not an exit code.
+    /// Returns whether an export is the entry point of a program, and not a function of the app. A
+    /// parameterless <c>main</c> counts as a function of the app if the module imports host functions
+    /// from <c>env</c>. That function returns its result with <c>write_result</c>, and its return
+    /// value is not an exit code.
     /// </summary>
     private bool IsEntryOfProgram(ModuleExport export) =>
         IsMain(export)

@@ -8,7 +8,8 @@ using Waverless.Wasm.Wasi;
 namespace Waverless.Wasm.Original;
 
 /// <summary>
-/// Host function with which modules read the variables that commands get as their environment.
+/// Host function that lets a module read a variable by name. WASI commands receive the same variables
+/// as environment variables.
 /// </summary>
 internal static class VariableFunction
 {

@@ -44,7 +44,7 @@ internal sealed class LatencyRecorder
     /// <summary>Number of failed calls, by reason.</summary>
     public IReadOnlyDictionary<string, long> Failures => _failures;
 
-    /// <summary>Length of a point in <see cref="Points"/>, in seconds.</summary>
+    /// <summary>Number of seconds that each element of <see cref="Points"/> covers.</summary>
     public int PointSeconds { get; }
 
     /// <summary>Results over time, by the time when the calls were due.</summary>

@@ -62,7 +62,8 @@ internal sealed class NotesNodes : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _clients.ForEach(client => client.Dispose());
-        // The data is not needed, and nodes that all leave at once would log warnings.
+        // Kill the nodes: their data is not needed, and a graceful stop of all nodes at once would
+        // log warnings.
         await Task.WhenAll(_nodes.Select(node => node.KillAsync()));
         await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
         _data.Dispose();
@@ -82,7 +83,7 @@ internal sealed class NotesNodes : IAsyncDisposable
         var starts = all.Select(node => NodeProcess.StartAsync(node, log, ct)).ToList();
         await Task.WhenAll(starts.Cast<Task>())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // The started nodes must be stopped even if another node has failed.
+        // Keep the nodes that did start, so that they are stopped even if another node failed to start.
         _nodes.AddRange(await Task.WhenAll(starts.Where(start => start.IsCompletedSuccessfully)));
         await Task.WhenAll(starts);
         _clients.AddRange(_nodes.Select(node => HttpTarget.CreateClient(EndPointOf(node.Url))));

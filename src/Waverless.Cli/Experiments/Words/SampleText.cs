@@ -1,8 +1,8 @@
 namespace Waverless.Cli.Experiments.Words;
 
 /// <summary>
-/// Creates a text in which a few words are frequent and most are rare. Equal seeds create equal
-/// texts.
+/// Creates sample text in which a few words are frequent and most are rare. The same seed always
+/// produces the same text.
 /// </summary>
 internal static class SampleText
 {

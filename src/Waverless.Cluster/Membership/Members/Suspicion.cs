@@ -20,7 +20,10 @@ internal sealed class Suspicion
 
     public TimeSpan High { get; }
 
-    /// <summary>Time at which the suspicion ends, unless more nodes share it.</summary>
+    /// <summary>
+    /// Time at which the suspected member is marked as out. The time moves earlier when more nodes
+    /// suspect the member.
+    /// </summary>
     public TimeSpan Ends
     {
         get
@@ -37,8 +40,8 @@ internal sealed class Suspicion
     }
 
     /// <summary>
-    /// Adds a node that shares the suspicion. Returns true if the node had not shared it before and
-    /// can shorten the suspicion.
+    /// Records that another node suspects the member too. Returns false if that node was already
+    /// recorded, or if more nodes can no longer shorten the timeout.
     /// </summary>
     public bool Share(NodeId by) => _by.Count <= _sharersMax && _by.Add(by);
 }

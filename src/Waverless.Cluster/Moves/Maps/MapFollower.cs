@@ -57,7 +57,7 @@ internal sealed class MapFollower(
     /// </summary>
     public bool IsSynced { get; private set; }
 
-    /// <summary>The node records of the metadata.</summary>
+    /// <summary>The record of each node, as stored in the cluster's metadata.</summary>
     public ImmutableDictionary<NodeId, MemberEntry> Members => Volatile.Read(ref _members);
 
     /// <summary>
@@ -94,8 +94,9 @@ internal sealed class MapFollower(
         );
 
     /// <summary>
-    /// Called periodically. Increments the start number, by which old copies of the node's store
-    /// are detected. If the metadata has lost changes, restarts all loops that watch the metadata.
+    /// Runs the periodic checks. Increments a counter that is kept in both the node's store and the
+    /// metadata, so that an outdated copy of the store can be detected. If the metadata has lost
+    /// changes, restarts all loops that watch the metadata.
     /// </summary>
     public async Task CheckAsync(CancellationToken ct)
     {
@@ -173,8 +174,9 @@ internal sealed class MapFollower(
             await EnterAsync(map, hasGreeted, ct);
         }
 
-        // The reads find everything up to this position, and the watch finds all later changes. The
-        // coordinator also waits for this registration before it creates the first map.
+        // Register this node. The reads below find all changes up to the registration's position, and
+        // the watch finds all later changes. The coordinator waits for the registration before it
+        // creates the first map.
         var position = await store.GreetAsync(homes.Self, bootId, ct);
         Volatile.Write(ref _greeting, position.Number);
         await entry.RestoreAsync(Members, homes.Self == homes.Coordinator, ct);
@@ -196,8 +198,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Limits the wait for the first map of a new cluster. The first map may require nodes that are
-    /// started only after this node is ready.
+    /// Starts a timer that ends the wait for the first map of a new cluster. An unlimited wait could
+    /// deadlock: the map may require nodes that are started only after this node is ready.
     /// </summary>
     private ITimer GiveUpSoon() =>
         time.CreateTimer(
@@ -214,8 +216,8 @@ internal sealed class MapFollower(
             return;
         }
 
-        // If the metadata had no map at startup, this map is either the first map of a new cluster or a
-        // restored one. A restored map means that the node was in service before.
+        // If the metadata had no map at startup, the map received now was either created for a new
+        // cluster or restored after a loss. If it was restored, this node was in service before.
         var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -256,8 +258,9 @@ internal sealed class MapFollower(
     {
         if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
         {
-            // The map has a different history id. Adopting the map is safe, because the node either does
-            // not serve its old data, or the host has accepted the loss of that data.
+            // The new map belongs to a different history than the current map. Adopting the new map
+            // is safe: either this node does not serve its old data, or the host has accepted the
+            // loss of that data.
             homes.Adopt(map);
         }
 

@@ -17,7 +17,7 @@ public sealed record PartitionHome
     /// </summary>
     public int? RouteSegment { get; private init; }
 
-    /// <summary>Creates an instance that uses the value of a request header.</summary>
+    /// <summary>Creates an instance that selects the partition by the value of a request header.</summary>
     public static PartitionHome FromHeader(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -25,7 +25,7 @@ public sealed record PartitionHome
     }
 
     /// <summary>
-    /// Creates an instance that uses the value of a path segment after the function's name.
+    /// Creates an instance that selects the partition by a path segment after the function's name.
     /// </summary>
     public static PartitionHome FromRoute(int segment)
     {

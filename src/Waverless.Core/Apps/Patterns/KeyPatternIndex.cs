@@ -24,7 +24,7 @@ internal sealed class KeyPatternIndex
     /// <summary>Creates an index of triggers on the keys of one app.</summary>
     public static KeyPatternIndex Create(IEnumerable<TriggerTarget> targets)
     {
-        // The order must be the same on every node.
+        // The triggers must be in the same order on every node.
         var sorted = targets
             .OrderBy(target => target.Trigger.Pattern.LiteralPrefix.ToArray(), ByBytes)
             .ThenBy(target => target.Function.ToString(), StringComparer.Ordinal)

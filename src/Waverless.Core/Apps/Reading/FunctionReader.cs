@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace Waverless.Apps.Reading;
 
-/// <summary>Reads a function in the current or the older format.</summary>
+/// <summary>
+/// Reads a function's entry in a manifest. Supports the current and the older manifest format.
+/// </summary>
 internal sealed class FunctionReader(ManifestContext context, FunctionManifest defaults)
 {
     public FunctionManifest Read(YamlEntry entry)
@@ -60,7 +62,7 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
     /// </summary>
     private void CheckForeignWrites(YamlEntry? kvs, FunctionManifest function)
     {
-        // Every entry of 'kvs' has a grant, even if the entry has errors.
+        // The two lists line up, because function.Kvs has an element even for entries of 'kvs' with errors.
         foreach (var (entry, grant) in Entries(kvs).Zip(function.Kvs))
         {
             if (SharingRules.IsForeignWrite(grant))

@@ -33,7 +33,7 @@ internal static class IndexNumber
     /// <summary>Encodes the bits of a number. NaN comes first, as in .NET.</summary>
     public static void Write(KeyBuffer into, double value)
     {
-        // Adding zero changes -0.0 to 0.0, which are equal.
+        // Adding zero changes -0.0 to 0.0, so that these two equal values get the same encoding.
         var bits = BitConverter.DoubleToInt64Bits(value + 0.0);
         var sortable = double.IsNaN(value) ? 0UL : (ulong)(bits < 0 ? ~bits : bits ^ long.MinValue);
         into.Write(sortable, "X16");

@@ -13,7 +13,7 @@ internal static class IndexValue
     /// <summary>First byte of a value that is null.</summary>
     public const byte Null = (byte)'-';
 
-    /// <summary>First byte of all other values.</summary>
+    /// <summary>First byte of a value that is not null.</summary>
     public const byte Present = (byte)'=';
 
     private const string Time = "yyyy-MM-ddTHH:mm:ss.FFFFFFF";

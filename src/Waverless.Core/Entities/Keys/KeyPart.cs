@@ -6,16 +6,17 @@ using System.Text;
 namespace Waverless.Entities.Keys;
 
 /// <summary>
-/// Encodes a value as a part of an entity's key. Text that consists of <c>A-Z a-z 0-9 -</c> stays
-/// as it is. Other text begins with <c>--</c>, and each other byte of its UTF-8 form becomes
-/// <c>-</c> with two hexadecimal digits. Long text is cut off and ends with a hash of all of it.
+/// Encodes a value as a part of an entity's key. A string that contains only <c>A-Z a-z 0-9 -</c>
+/// normally stays as it is. Other strings get the prefix <c>--</c> and are escaped: each UTF-8 byte
+/// that is not an ASCII letter or digit becomes <c>-</c> and two hexadecimal digits. A long string is
+/// truncated and ends with a hash of the whole string.
 /// </summary>
 internal static class KeyPart
 {
     /// <summary>Maximum length of an encoded part in bytes.</summary>
     public const int BytesMax = 80;
 
-    /// <summary>Number of hexadecimal digits of the hash of a long text.</summary>
+    /// <summary>Length in hexadecimal digits of the hash that is appended to a truncated string.</summary>
     public const int HashDigits = 40;
 
     private const string Marker = "--";
@@ -50,7 +51,9 @@ internal static class KeyPart
         }
     }
 
-    /// <summary>Appends the first digits of a text's hash.</summary>
+    /// <summary>
+    /// Hashes a string and appends the first <see cref="HashDigits"/> digits to a buffer.
+    /// </summary>
     public static void Hash(KeyBuffer into, string text)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];

@@ -11,7 +11,7 @@ namespace Waverless.Events;
 /// <param name="tasks">Provides the time of the commits.</param>
 /// <param name="logger">Logs failed updates.</param>
 /// <param name="mayHaveRun">
-/// Whether stored events may have ended on another node although their records still exist.
+/// Whether an event that is still stored may already have been processed on another node.
 /// </param>
 internal sealed class EventRecords(
     IStorageEngine engine,

@@ -4,11 +4,10 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Value of the key that caused an event. When an event runs on another node, the partition's owner
-/// sends this value with the event. If the function's first request to the owner reads this key,
-/// the value replaces the network call. The commit checks such a read like any other. After the
-/// first request, the value is no longer used, because the function must not read data that is
-/// older than its earlier reads and writes.
+/// Value of the key that caused an event. When the event runs on another node, the partition's owner
+/// sends the value along. This saves a network call if the function's first request reads that key.
+/// The commit validates this read like any other read. Later requests do not use the value, because
+/// it could be older than data that the function has already read or written.
 /// </summary>
 /// <param name="key">The key, as stored by the partition's owner.</param>
 /// <param name="read">Result of the owner's read.</param>
@@ -16,9 +15,9 @@ namespace Waverless.Events;
 internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> value)
 {
     /// <summary>
-    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, sending
-    /// this many bytes takes about one round trip, so an unread value wastes at most that time. An
-    /// owner runs at most 32 events per function and partition on other nodes at once.
+    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, sending this
+    /// many bytes takes about one round trip, which is the most time lost if the function never reads the
+    /// value. A partition's owner runs at most 32 events per function on other nodes at once.
     /// </summary>
     public const int BytesMax = 256 * 1024;
 

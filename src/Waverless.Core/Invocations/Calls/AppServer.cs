@@ -59,7 +59,7 @@ internal sealed class AppServer : IDisposable
         {
             if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head)
             {
-                // The client never repeats a request with a body, even if the body is empty.
+                // Add an empty body, because the HTTP client never retries a request that has a body.
                 request.Content ??= new ByteArrayContent([]);
             }
 

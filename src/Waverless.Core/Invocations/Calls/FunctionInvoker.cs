@@ -7,8 +7,9 @@ using Waverless.Invocations.Idempotency;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Calls functions for host code, HTTP requests and other functions. Applies the admission limits,
-/// selects the thread, and waits for the cascade if the caller asks for it.
+/// Calls functions for host code, HTTP requests and other functions. Applies the admission limits and
+/// selects the thread. If the caller asks for it, also waits for the call's cascade: the functions
+/// that the call triggers directly or indirectly.
 /// </summary>
 /// <param name="runner">Runs the functions.</param>
 /// <param name="catalog">Deployed apps.</param>
@@ -137,8 +138,8 @@ internal sealed partial class FunctionInvoker(
     }
 
     /// <summary>
-    /// Finds the function and prevents its version from being unloaded. Returns null, or the reason
-    /// why this failed.
+    /// Finds a function and prevents its app version from being unloaded. Returns null on success,
+    /// otherwise the result that rejects the call.
     /// </summary>
     private InvocationResult? Enter(
         FunctionAddress address,
@@ -149,7 +150,8 @@ internal sealed partial class FunctionInvoker(
     {
         if (version is not null && version.Functions.TryGetValue(address.Function, out function))
         {
-            // The version stays loaded, because the caller uses it until the response has arrived.
+            // The app version is still loaded, because the calling function uses it until this call
+            // returns.
             version.EnterNested();
             return null;
         }
@@ -189,8 +191,8 @@ internal sealed partial class FunctionInvoker(
     }
 
     /// <summary>
-    /// Runs a function after <see cref="Enter"/>, or rejects the call. Then allows its version to
-    /// be unloaded.
+    /// Runs a function that <see cref="Enter"/> has found, or rejects the call. Then allows the
+    /// function's app version to be unloaded.
     /// </summary>
     private ValueTask<InvocationResult> Admit(
         DeployedFunction function,
@@ -270,8 +272,8 @@ internal sealed partial class FunctionInvoker(
                 return result;
             }
 
-            // The slot is already released, because waiting for the cascade must not block other
-            // calls.
+            // The call has already released its concurrency slot, so waiting for the cascade does not
+            // block other calls.
             cascade.RootEnded(failed: !result.IsCompleted);
             await cascades.WaitAsync(cascade, either.Token);
             return result with { Cascade = cascade.Report() };

@@ -33,7 +33,9 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
             $"call{Separator}{Workflow}{Separator}{Partition}{Separator}{Step}{Separator}{Id}"
         );
 
-    /// <summary>Reads the key of an event. Null if no workflow waits for the event.</summary>
+    /// <summary>
+    /// Decodes the reply address in an event's key. Returns null if no workflow waits for the result.
+    /// </summary>
     public static ReplyAddress? Decode(ReadOnlySpan<byte> key)
     {
         if (!key.StartsWith(First))
@@ -51,11 +53,11 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
             : null;
     }
 
-    /// <summary>Adds the message with the result to the commit that ends the call.</summary>
+    /// <summary>Adds a message with a call's result to the commit that ends the call.</summary>
     /// <param name="commit">Commit that ends the call.</param>
     /// <param name="from">Partition of the commit.</param>
     /// <param name="hasSucceeded">Whether the function succeeded.</param>
-    /// <param name="type">Media type and head of the response. Null if there is none.</param>
+    /// <param name="type">Media type, status and headers of the response. Null if there are none.</param>
     /// <param name="result">Response of the function, or the error as text.</param>
     /// <param name="cause">Event that triggered the function.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>

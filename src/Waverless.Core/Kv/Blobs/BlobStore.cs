@@ -20,7 +20,7 @@ internal sealed class BlobStore(
 
     private readonly Lock _randomGate = new();
 
-    /// <summary>Clock that measures the time between two writes of a blob.</summary>
+    /// <summary>Clock with which a blob writer measures the time since its last commit.</summary>
     public TimeProvider Time => time;
 
     /// <summary>Maximum size of a blob in bytes.</summary>

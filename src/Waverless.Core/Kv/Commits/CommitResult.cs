@@ -96,8 +96,8 @@ public enum CommitRejection
     Unavailable,
 
     /// <summary>
-    /// The database rolled back the function's transaction, which must take effect together with
-    /// the commit.
+    /// The database rolled back the function's SQL transaction. The commit was rejected, because the
+    /// commit and the transaction can only take effect together.
     /// </summary>
     TransactionFailed,
 }

@@ -30,7 +30,7 @@ internal sealed class SystemCommits(
         return engine.CommitAsync(partition, commit, ct);
     }
 
-    /// <summary>Adds the quota of the app's partition to a commit that changes data.</summary>
+    /// <summary>Makes a commit check the app's storage quota, if the commit changes data.</summary>
     public void AddQuota(Commit commit, CatalogSnapshot snapshot, string app)
     {
         if (commit.MutationCount > 0 && QuotaOf(snapshot, app) is { } allowed)

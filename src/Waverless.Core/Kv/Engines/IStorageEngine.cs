@@ -71,16 +71,15 @@ public interface IStorageEngine : IAsyncDisposable
     ValueTask<IReadSnapshot> SnapshotAsync(PartitionId p, ReadOptions how, CancellationToken ct);
 
     /// <summary>
-    /// Returns the values that expire within a span of store time, ordered by expiry time. The
-    /// result also contains values that have been replaced since. The caller must call
-    /// <see cref="Commit.Expire"/> for these values too, to remove them from the list of expiring
-    /// keys.
+    /// Returns entries from a partition's list of expiring keys that fall within a span of store time,
+    /// ordered by expiry time. The result includes entries whose values have since been replaced. The
+    /// caller must call <see cref="Commit.Expire"/> for these entries too, to remove them from the list.
     /// </summary>
     /// <param name="p">The partition.</param>
     /// <param name="fromMs">
-    /// Start of the span in Unix milliseconds, or 0 if the earliest expiry time is unknown. The
-    /// read is faster with a start time, because it skips deleted entries. The list must not
-    /// contain values that expire before this time.
+    /// Start of the span in Unix milliseconds, or 0 if the earliest expiry time is unknown. A start
+    /// time makes the read faster, because deleted entries are skipped. The caller must ensure that
+    /// no remaining entry expires before this time.
     /// </param>
     /// <param name="untilMs">
     /// End of the span in Unix milliseconds. <see cref="long.MaxValue"/> returns all entries.

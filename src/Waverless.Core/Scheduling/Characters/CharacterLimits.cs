@@ -13,8 +13,8 @@ internal static class CharacterLimits
     public const int ReportBytesMax = 640;
 
     /// <summary>
-    /// Size in bytes of the function statistics in a large cluster, where more nodes report and
-    /// each report is smaller.
+    /// Minimum number of bytes allowed for function statistics in a load report. The allowance
+    /// shrinks to this value as the cluster grows.
     /// </summary>
     public const int ReportBytesMin = 160;
 

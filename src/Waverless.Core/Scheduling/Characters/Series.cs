@@ -1,8 +1,6 @@
 namespace Waverless.Scheduling.Characters;
 
-/// <summary>
-/// The values of one measure: those recorded on this node, and those of the whole cluster.
-/// </summary>
+/// <summary>The recorded values of one metric, both for this node and for the whole cluster.</summary>
 internal sealed class Series
 {
     /// <summary>
@@ -13,7 +11,7 @@ internal sealed class Series
 
     private Tally? _tally;
 
-    /// <summary>Values of the whole cluster. Not thread-safe.</summary>
+    /// <summary>Values recorded on all nodes of the cluster. Not thread-safe.</summary>
     public Histogram All { get; } = new();
 
     /// <summary>Values recorded on this node. Null if there are none.</summary>

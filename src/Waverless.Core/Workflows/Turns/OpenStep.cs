@@ -42,7 +42,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
 
-    /// <summary>Returns whether the code can read an event.</summary>
+    /// <summary>
+    /// Returns whether an event's data is valid for this waiting step. If not, records the reason.
+    /// </summary>
     public bool Accepts(HistoryItem raised)
     {
         var reason = Refuse?.Invoke(raised.Data);

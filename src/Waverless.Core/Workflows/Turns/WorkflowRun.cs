@@ -6,8 +6,8 @@ namespace Waverless.Workflows;
 /// Runs the code of a workflow with the recorded inputs until all branches are waiting. The same history
 /// always produces the same result. This class only collects the code's requests and does not execute them.
 /// </summary>
-/// <param name="history">Steps and inputs so far. New ones are added.</param>
-/// <param name="lastStep">Highest number of a step that earlier histories used.</param>
+/// <param name="history">Steps and inputs so far. This class appends new ones to the list.</param>
+/// <param name="lastStep">Highest step number that earlier histories of the workflow used.</param>
 /// <param name="code">Starts the code with its input.</param>
 internal sealed partial class WorkflowRun(
     List<HistoryItem> history,
@@ -22,7 +22,7 @@ internal sealed partial class WorkflowRun(
     private readonly SortedDictionary<long, OpenStep> _open = [];
     private readonly SortedDictionary<long, OpenStep> _ready = [];
 
-    // Positions in the history of the events that the code has not received, by name.
+    // For each event name, the history positions of the events that the workflow has not received yet.
     private readonly Dictionary<string, Queue<int>> _raised = new(StringComparer.Ordinal);
     private readonly Stack<Func<Task>> _compensations = new();
     private readonly TurnScheduler _scheduler = new();
@@ -34,25 +34,27 @@ internal sealed partial class WorkflowRun(
     private string? _undoing;
     private long _undoneFromBytes;
 
-    // Numbers of the latest step, and of the latest one when the code added its first compensation.
+    // _lastBegun is the number of the step that began last. _firstUndone is the value that _lastBegun
+    // had when the workflow added its first compensation.
     private long _lastBegun;
     private long? _firstUndone;
 
-    /// <summary>Steps that compensations undo. Null if none have begun to run.</summary>
+    /// <summary>Range of steps that the compensations undo. Null if no compensation has started.</summary>
     public StepRange? Undone { get; private set; }
 
     /// <summary>
-    /// Earliest time of new steps in Unix milliseconds. After a retry, the last input can be days old.
+    /// Lower bound for the timestamps of new steps, in Unix milliseconds. New steps normally get the
+    /// time of the last input, but that input can be days old when a failed workflow is retried.
     /// </summary>
     public long EarliestMs { get; set; }
 
     /// <summary>Steps and inputs so far.</summary>
     public List<HistoryItem> History => history;
 
-    /// <summary>Approximate size in bytes of the items that the code has begun or received.</summary>
+    /// <summary>Approximate size in bytes of the steps and inputs that this run has processed.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Highest number of a step that was ever used. Numbers are never reused.</summary>
+    /// <summary>Highest step number used so far. Step numbers are never reused.</summary>
     public long LastStep { get; private set; } =
         history.Aggregate(lastStep, (last, item) => Math.Max(last, item.Step));
 
@@ -84,7 +86,7 @@ internal sealed partial class WorkflowRun(
     public string? Trouble { get; private set; }
 
     /// <summary>
-    /// Index of the first item in the history that does not match the code. Null if all items match.
+    /// Index of the first history item that does not match the workflow's code. Null if all items match.
     /// </summary>
     public int? DivergedAt { get; private set; }
 
@@ -116,7 +118,7 @@ internal sealed partial class WorkflowRun(
     /// <summary>Returns whether a step has begun and not ended.</summary>
     public bool IsOpen(long step) => _open.ContainsKey(step);
 
-    /// <summary>Returns the next step whose code must be started. Null if there is none.</summary>
+    /// <summary>Removes and returns the next step that is ready to run. Null if there is none.</summary>
     public OpenStep? TakeReadyStep()
     {
         if (_ready.Count == 0)
@@ -166,11 +168,13 @@ internal sealed partial class WorkflowRun(
         Advance();
     }
 
-    /// <summary>Begins a step, or returns the recorded one.</summary>
+    /// <summary>
+    /// Begins a new step. During a replay, returns the step that the history has recorded.
+    /// </summary>
     /// <param name="kind">Kind of the step.</param>
     /// <param name="name">Name of the step.</param>
     /// <param name="create">Adds the details to a new step.</param>
-    /// <param name="open">Creates the step that waits for its result.</param>
+    /// <param name="open">Creates the <see cref="OpenStep"/> for the step's history item.</param>
     /// <exception cref="InvalidOperationException">The caller is not the workflow's code.</exception>
     /// <exception cref="InvocationRefusedException">The history is too long.</exception>
     public OpenStep Begin(
@@ -197,7 +201,7 @@ internal sealed partial class WorkflowRun(
             return _stopped[^1];
         }
 
-        // Also checked for recorded steps, so that the code gets the same exception whenever it runs.
+        // Check the history limits for recorded steps too, so that every replay throws the same exception.
         DemandRoom();
         var item = kind == HistoryKind.Change ? history.ElementAtOrDefault(_at) : SkipChanges();
         if (item is null)

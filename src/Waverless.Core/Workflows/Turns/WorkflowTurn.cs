@@ -8,9 +8,9 @@ using Waverless.Runtime;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Continues a workflow in response to one message. Runs its code until all branches are waiting for later
-/// messages. Then, one commit contains the new history, the messages and writes of the workflow, and the
-/// completion of the message.
+/// Continues a workflow in response to one message. Runs the workflow's code until all branches are
+/// waiting for later messages. A single commit then stores the new history, applies the workflow's
+/// writes, sends its messages, and completes the incoming message.
 /// </summary>
 /// <param name="context">The invocation that the message started.</param>
 /// <param name="input">The message.</param>
@@ -44,8 +44,8 @@ internal sealed partial class WorkflowTurn(
     public WorkflowRun Run => _run;
 
     /// <summary>
-    /// Text from which ids and random numbers are derived. It differs between workflows and after
-    /// <c>ContinueAsNew</c>, and is stored before the first step runs.
+    /// String from which the workflow's ids and random numbers are derived. The seed is different for
+    /// each workflow, changes with <c>ContinueAsNew</c>, and is stored before the first step runs.
     /// </summary>
     public string Seed =>
         $"{Address}/{_id}/{_status.CreatedAt.ToUnixTimeMilliseconds()}/{_status.Continuations}";
@@ -143,7 +143,10 @@ internal sealed partial class WorkflowTurn(
             _ => status is { HasEnded: false },
         };
 
-    /// <summary>Reads the history. Returns the workflow if it is still in memory, otherwise null.</summary>
+    /// <summary>
+    /// Returns the cached workflow if it can be reused. Otherwise, reads the history from the store
+    /// and returns null.
+    /// </summary>
     private async ValueTask<LoadedWorkflow?> LoadAsync(RecordReader store)
     {
         var loaded = definition.Cache.Take(_id);
@@ -166,7 +169,9 @@ internal sealed partial class WorkflowTurn(
         return loaded;
     }
 
-    /// <summary>Runs the code to the end of the history, unless it is already there.</summary>
+    /// <summary>
+    /// Runs the workflow's code up to the end of its history. A cached workflow needs no replay.
+    /// </summary>
     private LoadedWorkflow Resume(LoadedWorkflow? loaded)
     {
         if (loaded is null)
@@ -185,8 +190,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Cancels a workflow whose code does not match its history. Truncates the history at the first mismatch,
-    /// so that the compensations of the earlier steps can run.
+    /// Cancels a workflow because its code does not match the recorded history. Truncates the history
+    /// at the first mismatch, so that the compensations of the earlier steps can run.
     /// </summary>
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
@@ -237,8 +242,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Adds the workflow's status at the end of the turn to the commit: unfinished, ended or continued as
-    /// new.
+    /// Ends the turn by adding the workflow's new status to the commit. The status is unfinished,
+    /// ended or continued as new.
     /// </summary>
     private void Conclude(bool isPaused)
     {
@@ -268,8 +273,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Stores the inputs for later, because the workflow's code cannot continue. The recorded steps are not
-    /// changed.
+    /// Stores incoming inputs for later delivery when the workflow's code cannot continue. The
+    /// recorded steps are not changed.
     /// </summary>
     private void Stop(List<HistoryItem> inputs)
     {

@@ -2,7 +2,10 @@ using Microsoft.CodeAnalysis;
 
 namespace Waverless.Generators.Reading.Entities;
 
-/// <summary>Types whose values can be parts of keys, indexed or stored without a context.</summary>
+/// <summary>
+/// Identifies the types whose values can be used in keys and indexes, or serialized without a
+/// <c>JsonSerializerContext</c>.
+/// </summary>
 internal static class SimpleTypes
 {
     private const string Services =

@@ -9,8 +9,8 @@ namespace Waverless.Runtime.Managed;
 internal sealed class HostResults
 {
     /// <summary>
-    /// Runs an <c>IResult</c> with the services of the invocation. Null if the host has no HTTP
-    /// endpoints.
+    /// Callback that runs an <c>IResult</c> with the services of the invocation. Null if the host has
+    /// no HTTP endpoints.
     /// </summary>
     public Func<
         IServiceProvider,
