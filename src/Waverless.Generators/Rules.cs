@@ -70,7 +70,7 @@ internal static class Rules
         "WVL011",
         "The parameter could be a payload or a service",
         "The parameter '{0}' of type '{1}' could be the payload or a service; if it is the payload, "
-            + "add [JsonSerializable(typeof({1}))] to {2}, if it is a service, mark it [Inject]"
+            + "add [JsonSerializable(typeof({1}))] to {2}; if it is a service, mark it [Inject]"
     );
 
     public static readonly DiagnosticDescriptor SeveralPayloads = Error(
@@ -136,13 +136,13 @@ internal static class Rules
     public static readonly DiagnosticDescriptor WorkflowClock = Warning(
         "WVL022",
         "Workflow code reads the clock",
-        "'{0}' returns another time whenever the workflow continues; use '{1}.Now'"
+        "'{0}' returns a different time whenever the workflow continues; use '{1}.Now'"
     );
 
     public static readonly DiagnosticDescriptor WorkflowRandom = Warning(
         "WVL023",
         "Workflow code creates a random value",
-        "'{0}' gives another value whenever the workflow continues; {1}"
+        "'{0}' returns a different value whenever the workflow continues; {1}"
     );
 
     public static readonly DiagnosticDescriptor WorkflowThread = Warning(

@@ -308,7 +308,7 @@ internal sealed class ShardMove(
                 // The node has registered again. Earlier attempts to change the map required the
                 // node's previous registration, so none of those attempts can still succeed.
                 throw new MoveFailedException(
-                    $"node {greeting.Node} has registered again during the move"
+                    $"node {greeting.Node} registered again during the move"
                 );
             }
         }

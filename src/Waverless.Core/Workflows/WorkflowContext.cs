@@ -74,7 +74,7 @@ public sealed partial class WorkflowContext
         get =>
             _turn
             ?? throw new InvalidOperationException(
-                $"The context of the workflow '{Id}' was used while the workflow is waiting."
+                $"The context of the workflow '{Id}' was used while the workflow was waiting."
             );
         set => _turn = value;
     }

@@ -82,7 +82,7 @@ internal sealed class NodeChecks(
             ? new Finding("data", Standing.Warning, "'AcceptDataLoss' is set.")
             {
                 Means =
-                    "If the data folder is missing at a later start, the node does not report it.",
+                    "If the data folder is missing at a later start, the node does not report the loss.",
                 Fix = "Remove the setting. It is meant for a single start.",
             }
             : new Finding("data", Standing.Ok, "The node has the data that the cluster expects.");

@@ -108,7 +108,7 @@ internal sealed class ClusterSetup(
         if ((options.ClusterFile ?? options.Nodes?.Path ?? options.Join?.Path) is { } other)
         {
             throw new ClusterSetupException(
-                $"The host's nodes are registered in a database, but '{other}' is set as well; expected "
+                $"The cluster's nodes are registered in a database, but '{other}' is set as well; expected "
                     + "only one of them."
             );
         }

@@ -37,7 +37,7 @@ internal sealed record JoinSettings(IConfigurationSection Section, JoinToken? To
         var token = JoinToken.TryParse(text);
         return token is null && !string.IsNullOrWhiteSpace(text)
             ? throw new ClusterSetupException(
-                $"'{section.Path}:Token' is not a valid join token; expected a text that starts "
+                $"'{section.Path}:Token' is not a valid join token; expected a string that starts "
                     + "with wvl1."
             )
             : new JoinSettings(section, token);

@@ -291,7 +291,7 @@ internal sealed class PartitionDirectory(EngineContext context)
         id.Number is < 0 or >= PartitionId.CountMax || id.App.Length == 0
             ? CommitResult.Rejected(
                 CommitRejection.Malformed,
-                $"storage: partition {id} is invalid, expected an app and a number from 0 to "
+                $"storage: partition {id} is invalid; expected an app and a number from 0 to "
                     + $"{PartitionId.CountMax - 1}"
             )
             : null;

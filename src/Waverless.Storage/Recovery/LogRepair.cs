@@ -133,7 +133,7 @@ internal sealed class LogRepair(string folder)
         {
             throw new StorageException(
                 StorageError.FolderUnusable,
-                $"storage: {_store} does not exist, expected the folder of a store"
+                $"storage: {_store} does not exist; expected the folder of a store"
             );
         }
 

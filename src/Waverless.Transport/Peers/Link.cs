@@ -332,7 +332,7 @@ internal sealed class Link
     private TransportError TooLarge(in TransportMessage message) =>
         Error(
             TransportErrorCode.TooLarge,
-            $"the message has {message.Body.Length} bytes, expected at most {MessageBytesMax}"
+            $"the message has {message.Body.Length} bytes; expected at most {MessageBytesMax}"
         );
 
     /// <summary>

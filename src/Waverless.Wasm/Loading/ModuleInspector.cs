@@ -89,7 +89,7 @@ internal sealed class ModuleInspector
     {
         if (_shape.FindFunction(InitializeExport) is not null)
         {
-            Expect(InitializeExport, Nothing, "reactors are initialized with it");
+            Expect(InitializeExport, Nothing, "the node calls it to initialize a WASI reactor");
             return InitializeExport;
         }
 

@@ -12,7 +12,7 @@ internal static partial class Log
     [LoggerMessage(
         1001,
         LogLevel.Warning,
-        "Version {Hash} of {App} still runs invocations {Timeout} after it was replaced."
+        "Version {Hash} of {App} is still running invocations {Timeout} after it was replaced."
     )]
     public static partial void DrainTimedOut(
         ILogger logger,

@@ -447,7 +447,7 @@ internal sealed partial class WorkflowRun(
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
-                $"The workflow has {Steps} steps and a history of {Bytes} bytes; expected less than "
+                $"The workflow has {Steps} steps and a history of {Bytes} bytes; it must stay below "
                     + $"{stepsMax} steps and {bytesMax} bytes. Call ContinueAsNew to begin a new history."
             );
         }
