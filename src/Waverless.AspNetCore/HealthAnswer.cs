@@ -7,8 +7,8 @@ using Waverless.AspNetCore.Problems;
 namespace Waverless.AspNetCore;
 
 /// <summary>
-/// Writes the results of health checks as JSON. Descriptions may quote exceptions, so they are
-/// included only for callers that may see the details of a failed function.
+/// Writes the results of health checks as JSON. The descriptions of the checks can contain exception
+/// messages, so they are included only if the caller is allowed to see failure details.
 /// </summary>
 internal static class HealthAnswer
 {

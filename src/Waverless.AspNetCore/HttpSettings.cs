@@ -47,7 +47,8 @@ internal static class HttpSettings
     }
 
     /// <summary>
-    /// Describes a setting by its name in the configuration and its environment variable.
+    /// Formats a setting and its value for messages, both as a configuration key and as an
+    /// environment variable.
     /// </summary>
     public static string NameOf(string setting, string value) =>
         $"'{Section}:{setting}' = '{value}' in the host's configuration "

@@ -21,13 +21,15 @@ internal sealed record ClusterParts : IClusterConnector
     public required ITransport Transport { get; init; }
 
     /// <summary>
-    /// The nodes of the cluster file, including this one. For a node that joined later, the nodes
-    /// that it received when it joined, including the one with the metadata.
+    /// The nodes listed in the cluster file, including this node. If this node joined a running
+    /// cluster, the list is the one that it received when joining, and includes the node that stores
+    /// the cluster's metadata.
     /// </summary>
     public required ImmutableArray<ClusterNode> Nodes { get; init; }
 
     /// <summary>
-    /// Whether the node joined later and is missing in the cluster file of the other nodes.
+    /// Whether this node joined a running cluster and is therefore not listed in the cluster file of
+    /// the other nodes.
     /// </summary>
     public bool HasJoined { get; init; }
 

@@ -10,9 +10,10 @@ using Waverless.Nodes;
 namespace Waverless.Cluster;
 
 /// <summary>
-/// Pauses and resumes the triggers of a whole cluster. The last command is stored in the cluster's
-/// metadata. Each node applies it once, including nodes that were down at the time or join later. A
-/// command for a single node stays in effect until the next command for the cluster. Thread-safe.
+/// Pauses and resumes the triggers of a whole cluster. The last pause or resume command is stored in
+/// the cluster's metadata. Each node applies this command once, even if the node was down at the time
+/// or joins later. A command for a single node stays in effect until the next command for the
+/// cluster. Thread-safe.
 /// </summary>
 /// <param name="metadata">The cluster's own keys.</param>
 /// <param name="own">The trigger switch of this node.</param>
@@ -41,7 +42,7 @@ internal sealed class ClusterTriggerSwitch(
 
     private static ReadOnlySpan<byte> Running => "running"u8;
 
-    /// <summary>Key that stores the revision of the last command that this node has applied.</summary>
+    /// <summary>Key under which this node stores the revision of its last applied command.</summary>
     private string Done => $"{Record}/{self}";
 
     /// <summary>Whether triggers are paused on this node.</summary>
@@ -78,7 +79,8 @@ internal sealed class ClusterTriggerSwitch(
     }
 
     /// <summary>
-    /// Waits until this node has applied the command of this revision or a later one.
+    /// Waits until this node has applied a pause or resume command whose revision is at least
+    /// <paramref name="number"/>.
     /// </summary>
     public async Task ReachAsync(ulong number, CancellationToken ct)
     {
@@ -120,8 +122,8 @@ internal sealed class ClusterTriggerSwitch(
                 await own.TurnAsync(isHeld, ct);
             }
 
-            // The commit succeeds only if the command is still the last one. Later commands are
-            // found by the watch.
+            // The confirmation is committed only if no newer command was stored. Commands that are
+            // stored afterwards are found by watching the metadata.
             if (await ConfirmAsync(said, ct) is { } position)
             {
                 _isHeld = isHeld;

@@ -6,7 +6,8 @@ namespace Waverless.Cluster;
 internal sealed record DataConcern(string Code, string Text)
 {
     /// <summary>
-    /// Code for a cluster that has no map yet because it waits for nodes to start.
+    /// Code for a cluster that has not assigned its data to nodes yet, because it is waiting for
+    /// nodes to start.
     /// </summary>
     public const string NodesAwaited = "nodes_awaited";
 
@@ -16,7 +17,10 @@ internal sealed record DataConcern(string Code, string Text)
     /// <summary>Code for a node that another process with the same id has replaced.</summary>
     public const string NodeReplaced = "node_replaced";
 
-    /// <summary>Returns the concern of a process that was replaced.</summary>
+    /// <summary>
+    /// Returns the problem to report when a newer process with the same node id has replaced this
+    /// process.
+    /// </summary>
     public static DataConcern Replaced(NodeId node) =>
         new(
             NodeReplaced,

@@ -36,8 +36,8 @@ internal static class TraceHeaders
     }
 
     /// <summary>
-    /// Adds the id of the current span to the response if the span is recorded or the caller sent a
-    /// trace.
+    /// Adds the id of the current span to the response if the span is recorded or the request
+    /// contained a trace context.
     /// </summary>
     public static void Answer(HttpContext context)
     {

@@ -32,7 +32,10 @@ internal static class MemberText
                 .Select(c => char.IsAsciiLetterUpper(c) ? $" {char.ToLowerInvariant(c)}" : $"{c}")
         );
 
-    /// <summary>Returns the value. Times, durations and lists are formatted.</summary>
+    /// <summary>
+    /// Returns the value of a JSON member as text. Times, durations and lists are formatted for
+    /// display.
+    /// </summary>
     public static string? ValueOf(JsonElement json, string member) =>
         Times.Contains(member) && json.Time(member) is { } time ? Units.Time(time)
         : WithoutUnit(member) != member ? Units.Duration(json.Number(member))

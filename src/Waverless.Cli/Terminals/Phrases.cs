@@ -1,6 +1,9 @@
 namespace Waverless.Cli.Terminals;
 
-/// <summary>Creates phrases whose tone depends on the value.</summary>
+/// <summary>
+/// Formats values for the terminal, each with a <see cref="Tone"/> that shows whether the value is
+/// good or bad.
+/// </summary>
 internal static class Phrases
 {
     /// <summary>

@@ -14,7 +14,8 @@ internal sealed class PipedOutput(Stream pipe) : Stream
     private readonly CancellationTokenSource _closed = new();
 
     /// <summary>
-    /// Cancelled when the other program has closed the pipe. Later output is discarded.
+    /// Cancelled when the program that reads the output has closed the pipe. Later output is
+    /// discarded.
     /// </summary>
     public CancellationToken Closed => _closed.Token;
 

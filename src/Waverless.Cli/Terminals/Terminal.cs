@@ -41,7 +41,8 @@ internal sealed record Terminal
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>
-    /// Whether this is the terminal of the process. The tool then handles its signals.
+    /// Whether this is the real terminal of the process. If true, the tool handles termination
+    /// signals such as Ctrl+C.
     /// </summary>
     public bool IsProcess { get; private init; }
 

@@ -106,9 +106,9 @@ internal sealed class CallRequests(
     }
 
     /// <summary>
-    /// Reserves the caller's version of the app, so that the call runs in this version even if
-    /// another one is deployed in the meantime. Returns false if this node does not run that
-    /// version.
+    /// Keeps the app version that the caller requested loaded, so that the call runs in this version
+    /// even if another version is deployed in the meantime. Returns false if this node does not run
+    /// the requested version.
     /// </summary>
     /// <param name="wire">The call.</param>
     /// <param name="app">The deployed version of the app on this node.</param>

@@ -14,7 +14,8 @@ internal sealed class DeploymentAcks
     private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
-    /// Adds an acknowledgement. An empty text means success, any other text is an error.
+    /// Adds a node's acknowledgement. <paramref name="text"/> is an error message, or empty if the
+    /// node succeeded.
     /// </summary>
     public void Add(string key, string text)
     {

@@ -11,8 +11,9 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has reported the result of the trial. Its report for an earlier deployment
-    /// of the same version does not count, because the version may not have been started then.
+    /// Whether this node has reported the result of the trial start. A report for an earlier
+    /// deployment of the same version does not count, because that deployment may not have started
+    /// the version.
     /// </summary>
     public bool IsOver
     {

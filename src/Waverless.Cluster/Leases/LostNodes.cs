@@ -7,18 +7,21 @@ namespace Waverless.Cluster.Leases;
 internal sealed class LostNodes
 {
     /// <summary>
-    /// Maximum time between two reads of the registry. After a longer gap, the renewal timeout restarts for
-    /// all nodes, because the database was probably unavailable to them as well.
+    /// Maximum time between two reads of the registered nodes. After a longer gap, the renewal
+    /// timeout restarts for all nodes, because the database was probably unavailable to them as well.
     /// </summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<NodeId, (RegisteredNode Node, TimeSpan Since)> _seen = [];
     private TimeSpan _last;
 
-    /// <summary>Records a reading, and returns the nodes that must be removed.</summary>
+    /// <summary>
+    /// Records the result of reading the registered nodes, and returns the nodes that must be
+    /// removed.
+    /// </summary>
     /// <param name="nodes">The registered nodes.</param>
-    /// <param name="sent">Time at which the reading was requested.</param>
-    /// <param name="received">Time at which the reading was received.</param>
+    /// <param name="sent">Time at which the read was started.</param>
+    /// <param name="received">Time at which the result was received.</param>
     public List<RegisteredNode> Find(
         IEnumerable<RegisteredNode> nodes,
         TimeSpan sent,
@@ -54,7 +57,7 @@ internal sealed class LostNodes
         return lost;
     }
 
-    /// <summary>Returns how long a node has not renewed its registration.</summary>
+    /// <summary>Returns the time since a node was last seen to renew its registration.</summary>
     public TimeSpan SilenceOf(NodeId node) =>
         _seen.TryGetValue(node, out var seen) ? _last - seen.Since : TimeSpan.Zero;
 }

@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// A load report of a node. The membership does not interpret its content. The report with the
-/// highest counter of the latest boot is valid.
+/// A node's load report. The membership protocol does not interpret its content. A report replaces
+/// another if it has a higher boot number, or the same boot number and a higher counter.
 /// </summary>
 internal sealed record LoadReport(ulong Boot, ulong Counter, ReadOnlyMemory<byte> Body)
 {

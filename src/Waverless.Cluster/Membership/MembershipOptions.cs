@@ -38,7 +38,7 @@ internal sealed record MembershipOptions
     /// <summary>Interval at which updates are sent in addition to those in probes.</summary>
     public TimeSpan GossipPeriod { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Number of nodes that receive the additional updates at each interval.</summary>
+    /// <summary>Number of nodes to which updates are sent in each <see cref="GossipPeriod"/>.</summary>
     public int GossipFanOut { get; init; } = 3;
 
     /// <summary>
@@ -56,10 +56,12 @@ internal sealed record MembershipOptions
     /// <summary>Maximum size in bytes of the load reports in one message.</summary>
     public int LoadBytesMax { get; init; } = 2_048;
 
-    /// <summary>Size in bytes after which a view continues in another message.</summary>
+    /// <summary>Size in bytes above which a member list is split into several messages.</summary>
     public int ExchangeBytesMax { get; init; } = 64 * 1024;
 
-    /// <summary>Interval at which whole views are exchanged with a random member.</summary>
+    /// <summary>
+    /// Interval at which a node exchanges its complete member list with a random member.
+    /// </summary>
     public TimeSpan ExchangePeriod { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>

@@ -1,7 +1,7 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// Selects the next node to probe. Nodes whose suspicion must be checked come first. After that,
+/// Selects the next node to probe. Suspected nodes that this node must verify come first. After that,
 /// probes alternate between this node's successors on the hash ring and all other nodes in random
 /// order.
 /// </summary>

@@ -24,7 +24,8 @@ internal sealed class Prober(
     private TimeSpan _next;
 
     /// <summary>
-    /// Called with the claim that a node is suspected because it has not responded.
+    /// Called when a node has not responded to a probe. Receives a record that marks the node as
+    /// suspected.
     /// </summary>
     public required Action<TimeSpan, MemberRecord> Failed { get; init; }
 
@@ -84,8 +85,8 @@ internal sealed class Prober(
         );
 
     /// <summary>
-    /// Responds to a ping. The response contains the claim that this node has about the sender, if
-    /// the sender may have to refute it.
+    /// Responds to a ping. If the sender may have to refute this node's record of it, for example a
+    /// suspicion, the response contains that record.
     /// </summary>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(
@@ -260,7 +261,8 @@ internal sealed class Prober(
             || !entry.IsPresent
         )
         {
-            // The node was marked as out, or has refuted a claim since the probe was sent.
+            // Since the probe was sent, the node has restarted, has refuted a suspicion, or was
+            // marked as down or as having left.
             return;
         }
 
@@ -312,7 +314,7 @@ internal sealed record Relay(NodeAddress Origin, ulong OriginSequence, TimeSpan 
     public TimeSpan Due => IsNacked ? Ends : NackAt;
 }
 
-/// <summary>A probe of a node that waits for a response.</summary>
+/// <summary>A probe that was sent to a node and has not been answered yet.</summary>
 internal sealed class Probe(ulong sequence, MemberRecord target, TimeSpan sentAt)
 {
     public ulong Sequence => sequence;

@@ -34,7 +34,7 @@ internal sealed class ShardMover(MoveParts parts)
         }
     }
 
-    /// <summary>Starts a move of those shards that can move.</summary>
+    /// <summary>Starts moving shards to another node. Shards that cannot move now are skipped.</summary>
     public void Start(IEnumerable<int> shards, NodeId to)
     {
         List<int> chosen;
@@ -178,7 +178,7 @@ internal sealed class ShardMover(MoveParts parts)
         }
         catch (OperationCanceledException) when (parts.Stopping.IsCancellationRequested)
         {
-            // The node reads the outcome of the move after its next start.
+            // The node is stopping. It determines the outcome of the move when it starts again.
         }
     }
 }

@@ -126,7 +126,8 @@ internal sealed class RemotePartitions(OwnerClient home)
     }
 
     /// <summary>
-    /// Closes a snapshot. If the message is lost, the owner closes the snapshot when it is idle.
+    /// Sends the partition's owner a request to close a snapshot. If the request is lost, the owner
+    /// closes the snapshot after an idle timeout.
     /// </summary>
     public void Close(PartitionId p, ulong snapshot) =>
         home.Peers.Post(
@@ -147,7 +148,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         CancellationToken ct
     )
     {
-        // Copied, because the caller may reuse its commit after a cancellation.
+        // Copy the bytes, because the caller may reuse the commit object after a cancellation.
         var encoded = ByteString.CopyFrom(commit.Encoded);
         var answer = await home.AskAsync(
             p,
@@ -185,8 +186,8 @@ internal sealed class RemotePartitions(OwnerClient home)
     }
 
     /// <summary>
-    /// Returns whether a commit was rejected because of the state of the partition's owner. An
-    /// earlier attempt may have taken effect nevertheless.
+    /// Returns whether a commit was rejected because the partition's owner is unavailable, overloaded
+    /// or unable to write. An earlier attempt to send the commit may still have taken effect.
     /// </summary>
     public static bool ConcernsOwner(in CommitResult result) =>
         result.Rejection
@@ -197,8 +198,8 @@ internal sealed class RemotePartitions(OwnerClient home)
                 or CommitRejection.StorageFull;
 
     /// <summary>
-    /// Returns the changes of a partition while another node owns it. If the owner changes, the new
-    /// owner is watched.
+    /// Streams the changes of a partition for as long as another node owns the partition. If the
+    /// partition moves to a third node, the stream continues from that node.
     /// </summary>
     public async IAsyncEnumerable<KvChange> WatchAsync(
         PartitionId p,

@@ -33,7 +33,10 @@ public abstract class EntityField<T>
 public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
     where T : class, IEntity<T>
 {
-    /// <summary>Selects the entities with a value. Null selects those without a value.</summary>
+    /// <summary>
+    /// Selects the entities whose property equals the given value. If the value is null, selects the
+    /// entities whose property is null.
+    /// </summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The value.</param>
     public static EntityFilter<T> operator ==(

@@ -48,7 +48,8 @@ public sealed class EntityType<T>
     internal KeyPattern Pattern { get; }
 
     /// <summary>
-    /// Range that contains all entities. It can also contain keys of longer patterns.
+    /// Key range that contains all entities of this type. The range can also contain other keys with
+    /// the same prefix.
     /// </summary>
     internal KvRange Range { get; }
 
@@ -64,9 +65,9 @@ public sealed class EntityType<T>
     internal ImmutableArray<EntityIndex<T>> Indexes { get; }
 
     /// <summary>
-    /// Names that the <see cref="IndexState"/> lists when all entities are up to date: one per index
-    /// and, if the type has a migration, one for the entity version. Computed lazily, because the
-    /// migration may not be initialized when the constructor runs.
+    /// Names that the <see cref="IndexState"/> lists when all entities are up to date. There is one
+    /// name per index, and one for the entity version if the type has a migration. The list is
+    /// computed lazily, because the migration may not be initialized when the constructor runs.
     /// </summary>
     internal IReadOnlyList<string> Parts =>
         field ??=
@@ -77,7 +78,9 @@ public sealed class EntityType<T>
     /// <summary>Version of the entities that this program writes.</summary>
     internal static int Version => T.Migration?.Version ?? EntityVersion.First;
 
-    /// <summary>Returns whether an entry of <see cref="Range"/> is an entity of this type.</summary>
+    /// <summary>
+    /// Returns whether an entry that was read from <see cref="Range"/> is an entity of this type.
+    /// </summary>
     internal bool IsEntity(KvEntry entry) => Pattern.Matches(entry.Key.Span);
 
     internal KvKey KeyOf(T entity) => _keyOf(entity).Key;

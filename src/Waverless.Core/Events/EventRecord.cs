@@ -49,14 +49,14 @@ public sealed record EventRecord
     public long CreatedMs { get; init; }
 
     /// <summary>
-    /// Revision number of the commit that changed the key. 0 if the same commit created the event,
-    /// so that the event's position contains the revision number.
+    /// Revision number of the commit that changed the key. 0 if that commit also created this event.
+    /// In that case, the revision number is in the event's <see cref="EventPosition"/>.
     /// </summary>
     public ulong KeyRevision { get; init; }
 
     /// <summary>
-    /// The key of a key event, the encoded firing of a timer event, or the encoded HTTP request of a
-    /// message whose function reads the request.
+    /// For a key event, the key. For a timer event, the encoded details of the timer's occurrence.
+    /// For a message whose function reads the HTTP request, the encoded request.
     /// </summary>
     public ReadOnlyMemory<byte> Key { get; init; }
 

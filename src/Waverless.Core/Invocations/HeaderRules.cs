@@ -16,17 +16,17 @@ internal static class HeaderRules
     ];
 
     /// <summary>
-    /// Returns whether a header can be set only by the server. The server takes <c>Content-Type</c>
-    /// from the invocation's result.
+    /// Returns whether only the server may set a header. This includes <c>Content-Type</c>, which the
+    /// server sets from the invocation's result.
     /// </summary>
     public static bool IsFraming(string name) =>
         _framing.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns whether a text can be the name of a header.</summary>
+    /// <summary>Returns whether a string is a valid header name.</summary>
     public static bool IsName(string name) =>
         name.Length > 0
         && name.All(one => char.IsAsciiLetterOrDigit(one) || "!#$%&'*+-.^_`|~".Contains(one));
 
-    /// <summary>Returns whether a text can be the value of a header.</summary>
+    /// <summary>Returns whether a string is a valid header value.</summary>
     public static bool IsValue(string value) => !value.AsSpan().ContainsAnyExceptInRange(' ', '~');
 }

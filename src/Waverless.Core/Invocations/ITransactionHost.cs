@@ -10,7 +10,7 @@ internal interface ITransactionHost
 
     /// <summary>Called when the function requests its database transaction.</summary>
     /// <exception cref="InvocationRefusedException">
-    /// The function does not commit its writes together.
+    /// The function is not atomic: it commits each write immediately.
     /// </exception>
     void DemandTransaction();
 

@@ -75,8 +75,8 @@ internal static class RequestValuesJson
 
     private static byte[] Write(ClaimsPrincipal user)
     {
-        // Only claims are copied. An identity can also contain the token of the sign-in, which the
-        // function does not need.
+        // Only claims are copied. An identity can also contain the user's authentication token, which
+        // the function does not need.
         var claims = new ClaimsPrincipal(
             user.Identities.Select(identity => new ClaimsIdentity(
                 identity.Claims,

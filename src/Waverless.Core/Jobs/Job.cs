@@ -45,8 +45,8 @@ public sealed record Job
     public InvocationResult? Result { get; init; }
 
     /// <summary>
-    /// Id of the job that continues this one, after it has ended (see <see cref="JobOptions.Then"/>).
-    /// Null if there is none.
+    /// Id of the job that runs after this job has ended (see <see cref="JobOptions.Then"/>). Null if
+    /// there is none.
     /// </summary>
     public string? ContinuedBy { get; init; }
 
@@ -66,8 +66,8 @@ public sealed record Job
     public DateTimeOffset? EndedAt { get; init; }
 
     /// <summary>
-    /// Name of the user whose HTTP request has created the job. Only this user can read the job over
-    /// HTTP. Null if there is no such user.
+    /// Name of the user whose HTTP request created the job. Only this user can read the job over
+    /// HTTP. Null if the job was not created by a user's request.
     /// </summary>
     internal string? User { get; init; }
 }

@@ -5,8 +5,9 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Id of a job. The text is the key, the number of the partition unless it is 0, and the app:
-/// <c>0193e47ab21c7f3a9c1d2e3f4a5b6c7d.mail</c> or <c>0193e47ab21c7f3a9c1d2e3f4a5b6c7d-3.mail</c>.
+/// Id of a job. Its string form consists of the key, the partition number (omitted if 0) and the app
+/// name: <c>0193e47ab21c7f3a9c1d2e3f4a5b6c7d.mail</c> or
+/// <c>0193e47ab21c7f3a9c1d2e3f4a5b6c7d-3.mail</c>.
 /// </summary>
 /// <param name="Key">
 /// Time of the creation in milliseconds, a counter and a random number, in hexadecimal digits. Later

@@ -8,8 +8,10 @@ internal static class JobMessage
 {
     /// <summary>Returns the id for a new job.</summary>
     /// <param name="catalog">Deployed apps.</param>
-    /// <param name="jobs">Provides the key of the id.</param>
-    /// <param name="app">App of the sender, for a function without an app. Null for none.</param>
+    /// <param name="jobs">Generates the unique part of the id.</param>
+    /// <param name="app">
+    /// App of the sender, used if <paramref name="function"/> has no app name. Null if there is none.
+    /// </param>
     /// <param name="function">Function of the job.</param>
     /// <param name="options">Options of the job.</param>
     /// <exception cref="ArgumentException">The address or a key is invalid.</exception>

@@ -7,8 +7,8 @@ internal static class KeyEraser
     private const int CommitsPerStep = 512;
 
     /// <summary>
-    /// Maximum number of commits to search, backwards from the deletion. This limit exceeds the capacity of a
-    /// change log.
+    /// Maximum number of commits to search, going backwards from the key's deletion. A change log
+    /// holds fewer commits than this.
     /// </summary>
     private const int CommitsMax = 128 * 1024;
 

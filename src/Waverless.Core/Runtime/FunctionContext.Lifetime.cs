@@ -167,8 +167,8 @@ public sealed partial class FunctionContext
     internal void DemandTransaction() => (_host as ITransactionHost)?.DemandTransaction();
 
     /// <summary>
-    /// Returns the error of the database that has caused an exception of the function. Null if there
-    /// is none.
+    /// Returns the database error that caused an exception in the function. Null if the exception has
+    /// another cause.
     /// </summary>
     internal TransactionFailure? FailureOf(Exception exception) =>
         Transactions?.FailureOf(exception);

@@ -36,15 +36,15 @@ internal sealed record AdaptiveSettings
     public float Utilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Share of its own capacity, from 0 to 1, that a node is assumed to use for events of its own
-    /// partitions.
+    /// Share of a node's capacity, from 0 to 1, that the node is assumed to use for events of the
+    /// partitions that it owns.
     /// </summary>
     public float HomeUtilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Weight of the waiting time on a partition's owner when the owner itself places an invocation. An
-    /// invocation that waits on the owner also delays other invocations, which would be more expensive to run
-    /// on another node.
+    /// Multiplier for the waiting time on this node when this node owns the invocation's partition.
+    /// Waiting on the owner counts for more because it also delays other invocations, which would
+    /// cost more to run on another node.
     /// </summary>
     public float OwnWaitFactor { get; init; } = 8;
 
@@ -55,19 +55,20 @@ internal sealed record AdaptiveSettings
     public float SpillUtilization { get; init; } = 1;
 
     /// <summary>
-    /// Factor for the cold start time of a stateless function. A cold start also occupies a slot,
-    /// and can displace another warm app.
+    /// Multiplier for the cold start time in the cost of a stateless function. A cold start costs
+    /// more than its duration, because it occupies a slot and can displace another warm app.
     /// </summary>
     public float ColdFactor { get; init; } = 4;
 
     /// <summary>
-    /// Additional cost of an average node in an app's preferred order of nodes, as a multiple of
-    /// the app's cold start time. The first nodes in the order cost less.
+    /// Controls how strongly an app stays on the same nodes. Each app ranks the nodes, and nodes with
+    /// a lower rank get a higher cost penalty. This value is the average penalty, as a multiple of
+    /// the app's cold start time.
     /// </summary>
     public float OrderFactor { get; init; } = 0.8f;
 
     /// <summary>
-    /// Random addition to the cost in milliseconds that decides between nodes with equal cost.
+    /// Size in milliseconds of a small pseudo-random cost that breaks ties between nodes.
     /// </summary>
     public float TieMs { get; init; } = 0.01f;
 }

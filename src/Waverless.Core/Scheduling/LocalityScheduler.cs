@@ -3,8 +3,8 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Selects the owner of the invocation's partition. If it is not available, selects the node where
-/// the request arrived, or none.
+/// Selects the node that owns the invocation's partition. If the owner is unavailable, selects the
+/// node that received the request. If both are unavailable, selects no node.
 /// </summary>
 internal sealed class LocalityScheduler : IScheduler
 {

@@ -7,7 +7,8 @@ namespace Waverless.Timers;
 internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
 {
     /// <summary>
-    /// Returns the rejection if the timer's function is not deployed. Otherwise null.
+    /// Returns a rejected commit result if the timer's function is not deployed. Otherwise, returns
+    /// null.
     /// </summary>
     public CommitResult? Refusal(CatalogSnapshot catalog, string app) =>
         Timer is { } timer && !catalog.TryFind(app, timer.Function, out _)
@@ -69,7 +70,9 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         }
     }
 
-    /// <summary>Stores a timer with its first occurrence, or deletes it if there is none.</summary>
+    /// <summary>
+    /// Stores a timer with its first occurrence. Deletes the timer if its schedule has no occurrence.
+    /// </summary>
     public static void Set(Commit commit, byte[] key, TimerRecord timer, long nowMs)
     {
         if (TimerSchedule.First(timer.When, nowMs) is { } first)
@@ -82,14 +85,17 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         }
     }
 
-    /// <summary>Stores a timer with its next occurrence, and an alarm for that time.</summary>
+    /// <summary>
+    /// Stores a timer with its next occurrence. Also stores the timer's alarm, a key that expires at
+    /// that time.
+    /// </summary>
     public static void Move(Commit commit, byte[] key, TimerRecord timer)
     {
         commit.Put(key, timer.Encode(), KeyArea.System);
         commit.PutUntil(TimerKeys.AlarmOf(key), default, timer.NextMs, KeyArea.System);
     }
 
-    /// <summary>Deletes a timer and its alarm.</summary>
+    /// <summary>Deletes a timer and its alarm, the key whose expiry fires the timer.</summary>
     public static void Delete(Commit commit, byte[] key)
     {
         commit.Delete(key, KeyArea.System);

@@ -6,9 +6,9 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Updates the stored timers of an app to the timers that the deployed version declares. New and
-/// changed timers are set, and removed ones are deleted. Unchanged timers keep their next
-/// occurrence. Timers that were suspended because their function was missing get an alarm again.
+/// Updates the stored timers of an app to match the timers that the deployed version declares. New
+/// and changed timers are set, and removed ones are deleted. Unchanged timers keep their next
+/// occurrence. Timers that were suspended because their function was missing are resumed.
 /// </summary>
 internal sealed class TimerSetup(DeadlineParts parts)
 {
@@ -18,7 +18,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
     private volatile bool _started;
 
     /// <summary>
-    /// Sets up the timers of all deployed apps. Retries in the background if an app fails.
+    /// Sets up the timers of all deployed apps. If the setup fails for an app, it is retried in the
+    /// background.
     /// </summary>
     public async Task StartAsync()
     {
@@ -44,7 +45,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
     }
 
     /// <summary>
-    /// Returns whether an app declares timers or has partitions, which may contain timers.
+    /// Returns whether an app may have timers. Returns false only for a deployed app that declares no
+    /// timers and has no partitions on this node.
     /// </summary>
     private bool HasTimers(string app) =>
         !parts.Catalog.Current.Apps.TryGetValue(app, out var deployed)
@@ -110,8 +112,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         if (!parts.IsServed(home))
         {
-            // Retried later. Waiting here would prevent the node from starting while the cluster's
-            // metadata is unavailable.
+            // The setup is retried later. Waiting here would prevent the node from starting while the
+            // cluster's metadata is unavailable.
             return false;
         }
 
@@ -158,8 +160,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
         manifest.Functions.FirstOrDefault(function => function.FormerNames.Contains(name))?.Name;
 
     /// <summary>
-    /// Stores the timer of a renamed function. It keeps its next occurrence if its schedule has not
-    /// changed.
+    /// Stores the timer of a renamed function. The timer keeps its next occurrence if its schedule
+    /// has not changed.
     /// </summary>
     private void Rename(Commit commit, KvEntry old, string name, TimerRecord wanted)
     {
@@ -211,7 +213,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
         }
 
-        // The marker key for suspended timers is not deleted if another timer was suspended in the meantime.
+        // This key marks that the partition has suspended timers. The revision check keeps the key if
+        // another timer was suspended in the meantime.
         commit.DeleteIfRevision(TimerKeys.Resting, marker.Number, KeyArea.System);
         return await CommitAsync(partition, commit);
     }

@@ -48,13 +48,15 @@ public sealed record Workflow
     /// <summary>Time at which the workflow ended. Null if it has not ended.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>Highest number of a step that earlier histories used.</summary>
+    /// <summary>Highest step number used in the workflow's earlier histories.</summary>
     internal long LastStep { get; init; }
 
     /// <summary>Workflow that waits for the result. Null if there is none.</summary>
     internal ReplyAddress? Parent { get; init; }
 
-    /// <summary>Steps that compensations undo. Null if none have begun to run.</summary>
+    /// <summary>
+    /// Range of steps that the workflow's compensations undo. Null if no compensation has started.
+    /// </summary>
     internal StepRange? Undone { get; init; }
 }
 

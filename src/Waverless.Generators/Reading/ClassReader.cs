@@ -90,7 +90,10 @@ internal sealed class ClassReader
             : null;
     }
 
-    /// <summary>Returns the types in the JSON context of a class with functions.</summary>
+    /// <summary>
+    /// Returns the types of the JSON serializer context that a <c>[Functions]</c> attribute
+    /// specifies.
+    /// </summary>
     public static JsonTypes JsonOf(AttributeData functions) =>
         JsonTypes.Of(
             ContextOf(functions) is INamedTypeSymbol type && JsonTypes.IsContext(type) ? type : null

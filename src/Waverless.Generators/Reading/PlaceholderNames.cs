@@ -46,7 +46,8 @@ internal sealed class PlaceholderNames
     public bool AllContain(string name) => _patterns.TrueForAll(one => one.Names.Contains(name));
 
     /// <summary>
-    /// Reports placeholders without a parameter of the same name, which is probably a typo.
+    /// Reports each placeholder for which the method has no parameter of the same name. Such a
+    /// placeholder is probably misspelled.
     /// </summary>
     public void FindUnbound(IMethodSymbol method, List<Finding> findings)
     {

@@ -3,14 +3,18 @@ using Microsoft.CodeAnalysis;
 namespace Waverless.Generators.Reading;
 
 /// <summary>
-/// Declares the parameters and members with <c>[Sensitive]</c> in the input and output of a method.
+/// Finds the parameters and members that are marked <c>[Sensitive]</c> in the input and output of a
+/// method.
 /// </summary>
 internal static class SensitiveMembers
 {
     private const string Attribute = "Waverless.Functions.SensitiveAttribute";
     private const string JsonName = "System.Text.Json.Serialization.JsonPropertyNameAttribute";
 
-    /// <summary>Returns the call of the function's builder. Empty if there are no members.</summary>
+    /// <summary>
+    /// Returns the source code of a <c>.Sensitive(...)</c> call that lists the method's sensitive
+    /// parameters and members. Empty if there are none.
+    /// </summary>
     public static IEnumerable<string> Read(IMethodSymbol method)
     {
         var names = new List<string>();
@@ -62,7 +66,7 @@ internal static class SensitiveMembers
             return;
         }
 
-        // Attributes of a record's parameters apply to the parameters of its constructor.
+        // In a positional record, the attribute is on the constructor parameter, not on the property.
         var parameters = new HashSet<string>(
             named
                 .InstanceConstructors.SelectMany(constructor => constructor.Parameters)

@@ -6,10 +6,13 @@ namespace Waverless.Generators.Workflows;
 /// <summary>Finds times and random values in workflow code.</summary>
 internal static class UnrepeatableValues
 {
-    /// <summary>Returns null if the operation is correct.</summary>
+    /// <summary>
+    /// Returns a diagnostic if an operation reads the clock or creates a random value. Returns null
+    /// for other operations, and if the value is only logged.
+    /// </summary>
     /// <param name="operation">Operation in workflow code.</param>
-    /// <param name="flow">Name of the context.</param>
-    /// <param name="code">Code of the type.</param>
+    /// <param name="flow">Name of the workflow context variable.</param>
+    /// <param name="code">Code of the type that contains the operation.</param>
     public static Diagnostic? Check(IOperation operation, string flow, WorkflowCode code)
     {
         if (MemberUse.Of(operation) is not { } use)

@@ -5,9 +5,9 @@ namespace Waverless.Generators.Workflows;
 
 /// <summary>Divides the code of a type into workflow code, the code of steps, and other code.</summary>
 /// <remarks>
-/// Methods, lambdas, local functions and variables with delegates are the nodes of a graph. A node has the
-/// role of the nodes that run it. Workflow code begins at functions with a parameter for the context, and the
-/// code of steps begins at the arguments of <c>Step</c>.
+/// Methods, lambdas, local functions and delegate variables form a call graph. Functions with a
+/// workflow context parameter are workflow code, and the arguments of <c>Step</c> are step code. Any
+/// other code inherits the category of its callers.
 /// </remarks>
 internal sealed class WorkflowCode
 {
@@ -19,7 +19,7 @@ internal sealed class WorkflowCode
     private readonly Dictionary<IOperation, ISymbol> _groupCallers = [];
     private readonly HashSet<ISymbol> _steps = new(Same);
 
-    // The values are the names of the context, for messages.
+    // Maps workflow code to the name of its workflow context variable, which diagnostics quote.
     private readonly Dictionary<ISymbol, string> _workflows = new(Same);
 
     public WorkflowCode(IEnumerable<(ISymbol Owner, IOperation Body)> members)
@@ -92,8 +92,8 @@ internal sealed class WorkflowCode
         _runs.TryGetValue(node, out var callees) ? callees : [];
 
     /// <summary>
-    /// Returns the name of the context if a function is workflow code regardless of its callers. Otherwise
-    /// null.
+    /// If a function is workflow code regardless of its callers, returns the name of its workflow
+    /// context variable. Otherwise, returns null.
     /// </summary>
     private string? ContextNameOf(ISymbol function)
     {
@@ -177,8 +177,8 @@ internal sealed class WorkflowCode
     }
 
     /// <summary>
-    /// Records which code runs a delegate. A delegate gets no role if it is stored or returned, or is passed
-    /// to a method that could pass it to <c>Step</c>.
+    /// Records which code runs a delegate. A delegate counts as neither workflow code nor step code
+    /// if it is stored, returned, or passed to a method that could pass it to <c>Step</c>.
     /// </summary>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {

@@ -18,13 +18,14 @@ internal sealed class ThreadParker
     private readonly ManualResetEventSlim _woken = new(false, SpinCount);
 
     /// <summary>
-    /// Whether the thread was woken in order to end. The thread then has no permit.
+    /// Whether the thread was woken so that it exits. In that case, the thread has no permit to run
+    /// work.
     /// </summary>
     public bool IsDismissed { get; private set; }
 
     /// <summary>
-    /// Whether the thread was woken for expected work that has not arrived yet. Changed only under
-    /// the lock of <see cref="GuestThreads"/>.
+    /// Whether the thread was woken in advance for work that has not arrived yet. Set this property
+    /// only while holding the lock in <see cref="GuestThreads"/>.
     /// </summary>
     public bool IsLookout { get; set; }
 

@@ -19,7 +19,9 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     /// </summary>
     private const string Pause = "pause";
 
-    /// <summary>Argument with the metadata revision of a change for the whole cluster.</summary>
+    /// <summary>
+    /// Name of the argument that identifies a cluster-wide pause or resume command by its revision.
+    /// </summary>
     private const string Said = "said";
 
     /// <summary>
@@ -38,7 +40,8 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     public static ViewQuery One(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
 
     /// <summary>
-    /// Returns a query that waits until each node has applied a change, and reads its state.
+    /// Returns a query that waits until each node has applied a cluster-wide change, and then reads
+    /// the state of the node's triggers.
     /// </summary>
     public static ViewQuery All(ulong said) => ViewQuery.Empty.With(Said, $"{said}");
 

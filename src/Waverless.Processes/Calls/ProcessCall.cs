@@ -21,7 +21,7 @@ internal sealed class ProcessCall(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    // 1 after the answer has arrived and before the waiting caller has resumed.
+    // 1 from the arrival of the answer until the waiting caller resumes. Otherwise 0.
     private int _isAnswered;
     private CancellationToken _retired;
 
@@ -33,7 +33,8 @@ internal sealed class ProcessCall(
     public bool IsCancelled { get; private set; }
 
     /// <summary>
-    /// Whether the function was asked to stop, and a new version of its app has been deployed.
+    /// Whether the function was asked to stop and its app version has been replaced by a new
+    /// deployment.
     /// </summary>
     public bool IsLeftOver => IsCancelled && _retired.IsCancellationRequested;
 
@@ -72,8 +73,8 @@ internal sealed class ProcessCall(
     }
 
     /// <summary>
-    /// Sends the process a request to stop the function. The call ends when the process has
-    /// answered. Returns false if the process does not support cancellation.
+    /// Asks the process to stop the function. The call continues until the process answers. Returns
+    /// false if the process does not support cancellation.
     /// </summary>
     /// <param name="retired">Cancelled when another version of the app is deployed.</param>
     public bool TryCancel(CancellationToken retired)

@@ -24,7 +24,9 @@ internal sealed class StartFolders(string root, long bytesMax, TimeProvider time
     /// an empty folder if the same version is already loaded and uses the folder.
     /// </summary>
     /// <param name="app">Name of the app.</param>
-    /// <param name="key">Key of the app version, program and environment variables.</param>
+    /// <param name="key">
+    /// Identifies the combination of app version, program and environment variables.
+    /// </param>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     /// <exception cref="UnauthorizedAccessException">
     /// The node may not write to the folder.

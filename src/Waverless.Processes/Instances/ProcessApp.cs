@@ -97,8 +97,8 @@ internal sealed class ProcessApp(
     }
 
     /// <summary>
-    /// Calls a function through the process protocol. The code is not split into several async
-    /// methods, because each of them would cost more time per call than the frames do.
+    /// Calls a function through the process protocol. This is a single async method, because each
+    /// additional one would add more time to a call than exchanging the frames takes.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<InvocationResult> CallAsync(

@@ -18,7 +18,7 @@ internal sealed class StandbySource(
 ) : IInstanceSource
 {
     /// <summary>
-    /// Delay before the next standby process is started, so that the start does not slow down the
+    /// Delay before the next standby process is started. Starting it immediately would slow down the
     /// calls that are waiting for the active process.
     /// </summary>
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(1);

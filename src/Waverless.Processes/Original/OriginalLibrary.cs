@@ -6,8 +6,8 @@ namespace Waverless.Processes.Original;
 internal static class OriginalLibrary
 {
     /// <summary>
-    /// Path of one of the library's classes in a jar that contains the classes of all its
-    /// libraries.
+    /// Path of a class that identifies the library in a fat jar, which contains the unpacked classes
+    /// of all dependencies.
     /// </summary>
     private const string Class = "io/serverless_lib/UdsBackend.class";
 

@@ -26,7 +26,7 @@ internal sealed class ShimResolver
         var variables = plan.Variables.OrderBy(one => one.Key, StringComparer.Ordinal);
         var key = string.Join('\n', variables.Select(one => $"{one.Key}={one.Value}"));
         var program = await _programs.GetOrAdd($"{plan.Program}\n{key}", _ => AskAsync(plan));
-        // The version may have been uninstalled since the lookup.
+        // The cached program may have been uninstalled since it was looked up.
         return File.Exists(program) ? program : plan.Program;
     }
 

@@ -44,7 +44,8 @@ internal sealed class LogEntry(
     public void Answer(LogOutcome outcome) => _source.SetResult(outcome);
 
     /// <summary>
-    /// Appends the entry. Returns 1, or 0 if the partition has another epoch or revision.
+    /// Appends the entry to the log. Returns the number of appended entries: 1, or 0 if the
+    /// partition's epoch or revision is not the expected one.
     /// </summary>
     public async Task<int> AppendAsync(NpgsqlConnection connection)
     {
@@ -56,7 +57,7 @@ internal sealed class LogEntry(
         return await command.ExecuteNonQueryAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Returns the command that appends the entry, as a part of a batch.</summary>
+    /// <summary>Returns a batch command that appends the entry to the log.</summary>
     public NpgsqlBatchCommand ToBatchCommand()
     {
         var command = new NpgsqlBatchCommand(LogStatements.Append);

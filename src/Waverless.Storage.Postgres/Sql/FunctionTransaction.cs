@@ -16,8 +16,8 @@ internal sealed class FunctionTransaction(
 ) : ISharedTransaction
 {
     /// <summary>
-    /// Checks deferred constraints, which could otherwise wait for locks while the partition waits
-    /// for the commit.
+    /// Checks deferred constraints early. If they were checked during the commit, they could wait for
+    /// locks and block the partition.
     /// </summary>
     private const string CheckConstraints = "SET CONSTRAINTS ALL IMMEDIATE";
 
@@ -25,7 +25,8 @@ internal sealed class FunctionTransaction(
     private const string FindId = "SELECT txid_current_if_assigned()";
 
     /// <summary>
-    /// Releases the lock on the partition if this machine vanishes before it has sent the commit.
+    /// Makes the database release the partition's lock if this node crashes or loses its connection
+    /// before sending the commit.
     /// </summary>
     private const string LimitLock = "SET LOCAL idle_in_transaction_session_timeout = '5s'";
 
@@ -147,8 +148,8 @@ internal sealed class FunctionTransaction(
         PostgresConnections.IsFailure(e) || e is InvalidOperationException;
 
     /// <summary>
-    /// Determines the outcome on another connection. The function runs again if neither the entry
-    /// nor its rows are stored.
+    /// Uses another connection to determine whether the transaction was committed. If it was not, the
+    /// function runs again.
     /// </summary>
     private async Task<LogOutcome> FindAsync(LogEntry entry, LogWriter log)
     {

@@ -6,9 +6,9 @@ namespace Waverless.Storage.Apply;
 
 /// <summary>
 /// Records which events were accepted from the outboxes of other partitions, so that each event is
-/// accepted only once. The latest events of each source are recorded individually, and all older
-/// events count as accepted. Senders deliver events in order, so an event that was never offered
-/// cannot be that old. Not thread-safe.
+/// accepted only once. The latest events of each source partition are recorded individually, and all
+/// older events count as accepted. This is safe because senders deliver events in order, so the older
+/// events have all been delivered. Not thread-safe.
 /// </summary>
 internal sealed class AcceptedEvents
 {
@@ -83,8 +83,8 @@ internal sealed class AcceptedEvents
     }
 
     /// <summary>
-    /// Deletes the older half of a source's records. All events up to the newest deleted record
-    /// then count as accepted.
+    /// Deletes the older half of the records for one source partition. All events up to the newest
+    /// deleted record then count as accepted.
     /// </summary>
     private static void Prune(
         RecordBatch batch,
@@ -160,7 +160,9 @@ internal sealed class AcceptedEvents
         /// <summary>Events up to and including this position count as accepted.</summary>
         public Sequence Floor { get; set; } = new(0, -1);
 
-        /// <summary>Positions of accepted events above the floor, in ascending order.</summary>
+        /// <summary>
+        /// Positions of the accepted events after <see cref="Floor"/>, in ascending order.
+        /// </summary>
         public List<Sequence> Notes { get; } = [];
 
         public bool TryAdd(Sequence sequence)

@@ -386,9 +386,9 @@ internal sealed class CommitApplier
     }
 
     /// <summary>
-    /// Returns whether the event may be stored, which is the case if its deduplication record does
-    /// not exist yet. The method then writes this record. Events without such a record are always
-    /// stored.
+    /// Returns whether an event may be stored. An event that uses deduplication may be stored only if
+    /// its deduplication record does not exist yet, and this method then writes the record. Other
+    /// events may always be stored.
     /// </summary>
     private bool IsFirst(in CommitOperation o, ulong revision, int ordinal)
     {

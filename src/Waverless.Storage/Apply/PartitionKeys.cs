@@ -71,11 +71,13 @@ internal readonly struct PartitionKeys(uint number)
         rest[8] = slot;
     }
 
-    /// <summary>Returns the length in bytes of a function's key in the registry.</summary>
+    /// <summary>Returns the length in bytes of the key that <see cref="Function"/> writes.</summary>
     public static int FunctionBytes(ReadOnlySpan<byte> function) =>
         PrefixBytes + 1 + function.Length;
 
-    /// <summary>Writes the key of a function in the registry.</summary>
+    /// <summary>
+    /// Writes the key of a function's entry in the list of functions that have had events.
+    /// </summary>
     public void Function(Span<byte> to, EventState state, ReadOnlySpan<byte> function)
     {
         var rest = Prefix(to, KeySpace.Functions);
@@ -84,7 +86,7 @@ internal readonly struct PartitionKeys(uint number)
     }
 
     /// <summary>
-    /// Returns the length in bytes of the prefix shared by a function's events of one state.
+    /// Returns the length in bytes of the prefix that <see cref="EventPrefix"/> writes.
     /// </summary>
     public static int EventPrefixBytes(ReadOnlySpan<byte> function) =>
         PrefixBytes + 2 + function.Length;
@@ -94,7 +96,8 @@ internal readonly struct PartitionKeys(uint number)
         EventPrefixBytes(function) + PositionBytes;
 
     /// <summary>
-    /// Writes the prefix of a function's events of one state and returns the rest of the key.
+    /// Writes the key prefix shared by all events with the given function and state. Returns the rest
+    /// of the buffer.
     /// </summary>
     public Span<byte> EventPrefix(Span<byte> to, EventState state, ReadOnlySpan<byte> function)
     {
@@ -132,8 +135,9 @@ internal readonly struct PartitionKeys(uint number)
         );
 
     /// <summary>
-    /// Returns the position under which an event is stored. Only due and delayed events are ordered
-    /// by time. The outbox keeps events in order of creation.
+    /// Returns the position under which an event is stored. The due time is kept only in the states
+    /// <c>Due</c> and <c>Delayed</c>. In the outbox, the priority is also cleared, so that events are
+    /// in order of creation.
     /// </summary>
     public static EventPosition Canonical(EventState state, EventPosition position) =>
         state switch

@@ -5,9 +5,9 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Limits the length of a partition's change log. Old records are deleted in large steps and off
-/// the commit path. The floor is raised before the records are deleted, so that readers do not
-/// mistake a gap for the start of the log.
+/// Limits the length of a partition's change log. Old records are deleted in large batches and off
+/// the commit path. The log's floor (the newest removed revision) is raised before the records are
+/// deleted, so that readers do not mistake a gap for the start of the log.
 /// </summary>
 internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys)
 {
@@ -19,7 +19,8 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
     private ulong? _trimmedTo;
 
     /// <summary>
-    /// Trims the log if it exceeds its limit by one step. Called by the sequencer.
+    /// Trims the change log if it exceeds its limit by at least an eighth. Called by the partition's
+    /// sequencer.
     /// </summary>
     public void TrimIfDue(PartitionState state, PartitionProgress progress)
     {
@@ -35,9 +36,9 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
     }
 
     /// <summary>
-    /// Adds the deletion of old records to a batch if the log exceeds its limit by one step. Used
-    /// with a shared log, which must contain all changes of the partition. Returns the floor that
-    /// the log has after the batch is written.
+    /// Adds the deletion of old records to a batch if the change log exceeds its limit by at least an
+    /// eighth. Used for partitions with a shared log, because every write must go through that log.
+    /// Returns the newest revision that is no longer in the change log once the batch is written.
     /// </summary>
     public ulong TrimInto(RecordBatch batch, PartitionState state)
     {

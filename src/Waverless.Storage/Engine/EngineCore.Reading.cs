@@ -66,7 +66,8 @@ internal sealed partial class EngineCore
             return new EmptySnapshot();
         }
 
-        // Read the number first: the snapshot may contain newer commits, but must contain this one.
+        // Read the revision number before opening the snapshot. The snapshot may contain newer
+        // commits, but it must contain the commit with this revision.
         var number = partition.LastFor(how);
         var time = ReadTime.Of(_context, partition).Frozen();
         var view = partition.OpenConfirmed(how) ?? _context.Keyspace.OpenSnapshot();

@@ -9,7 +9,7 @@ namespace Waverless.Storage.Engine;
 internal sealed partial class Partition
 {
     /// <summary>
-    /// Returns whether reads with the given options can see the revision that they require.
+    /// Returns whether the partition has reached the minimum revision that the read options require.
     /// </summary>
     public bool HasReached(ReadOptions how) =>
         Progress.Last >= how.AtLeast
@@ -24,18 +24,19 @@ internal sealed partial class Partition
             : Progress.Last;
 
     /// <summary>
-    /// Opens a snapshot of the engine without the commits that a read must not see. Null if the read
-    /// can use the newest state.
+    /// Opens a snapshot that contains only the commits that the shared log has confirmed. Returns
+    /// null if the read can use the newest state instead.
     /// </summary>
-    /// <exception cref="StorageException">The copy can no longer be used.</exception>
+    /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
     public IKeyspaceView? OpenConfirmed(ReadOptions how) =>
         how.IncludesUnconfirmed ? null : Queue?.OpenConfirmed();
 
     /// <summary>
-    /// Opens a snapshot of the confirmed commits for reading events. Null if the read can use the
-    /// newest state, as for ready events, which are announced before the log confirms them.
+    /// Opens a snapshot of the confirmed commits for reading events. Returns null if the read can use
+    /// the newest state instead. This is always the case for ready events, which may be read before
+    /// the shared log confirms them.
     /// </summary>
-    /// <exception cref="StorageException">The copy can no longer be used.</exception>
+    /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
     public IKeyspaceView? OpenConfirmed(EventState state) =>
         state == EventState.Ready ? null : Queue?.OpenConfirmed();
 
@@ -67,8 +68,8 @@ internal sealed partial class Partition
 
             if (_batch.Count > 0)
             {
-                // The floor is raised first, so that watches do not mistake the gap for the start of
-                // the log.
+                // Publish the newest trimmed revision before the batch deletes the records, so that
+                // watchers do not mistake the gap for the start of the change log.
                 Progress.Floor = _trimmer.TrimInto(_batch, State());
             }
 

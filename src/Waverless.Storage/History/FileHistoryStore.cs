@@ -20,7 +20,10 @@ internal sealed class FileHistoryStore(
     ILogger logger
 ) : IHistoryStore
 {
-    /// <summary>Number of files in a full ring. The oldest file is deleted as a whole.</summary>
+    /// <summary>
+    /// Number of files across which a full history is spread. Space is freed by deleting the oldest
+    /// file.
+    /// </summary>
     private const int SegmentsPerRing = 16;
     private const int SegmentBytesMin = 64 * 1024;
     private const int SegmentBytesMax = 8 * 1024 * 1024;
@@ -185,9 +188,9 @@ internal sealed class FileHistoryStore(
     }
 
     /// <summary>
-    /// Returns whether the next records need a new file. This is also the case if the file covers
-    /// its share of the retention time, or if the clock has been set back, because times must
-    /// increase within a file.
+    /// Returns whether the next records need a new file. This is the case if the current file would
+    /// become too large, if it is too old, or if the clock was set back (times must increase within a
+    /// file).
     /// </summary>
     private bool IsFull(HistorySegment segment) =>
         segment.Bytes + _frames.WrittenCount > _segmentBytes

@@ -25,7 +25,9 @@ internal static class UnfinishedImports
         context.Demand(batch, sync: false);
     }
 
-    /// <summary>Adds an operation to a batch that removes the mark of a partition number.</summary>
+    /// <summary>
+    /// Removes the mark of an unfinished import from a partition number, as part of a batch.
+    /// </summary>
     public static void Finish(RecordBatch batch, uint number) =>
         WriteKey(batch.Delete(KeyBytes), number);
 

@@ -95,8 +95,8 @@ internal sealed class LogScan
         Highest = Math.Max(Highest, last);
         if (reader.DamagedAt is { } damagedAt)
         {
-            // If the log starts with damage, the table files may lack the damaged changes. Treat
-            // this as a gap.
+            // If the damage comes before the first complete record, the lost changes may not be in
+            // the table files either. Treat this as a gap.
             HasGap |= Last == 0;
             Note(file, damagedAt);
             reader.ForgetDamage();

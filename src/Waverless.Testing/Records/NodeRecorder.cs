@@ -17,7 +17,7 @@ internal sealed class NodeRecorder : IInvocationObserver
     private readonly List<TestMessage> _messages = [];
     private readonly ConcurrentDictionary<ulong, FunctionAddress> _running = new();
 
-    /// <summary>Whether the calling code was called by a function.</summary>
+    /// <summary>Whether the current code runs inside a function invocation.</summary>
     public static bool IsInFunction => _isInFunction.Value;
 
     /// <summary>Clock of the node.</summary>

@@ -11,8 +11,8 @@ namespace Waverless.Transport.Lanes;
 internal sealed class RequestLane : IFrameSink
 {
     /// <summary>
-    /// Maximum number of pending requests at which a request is written immediately. If more
-    /// requests are pending, others are likely to follow, so they are written together.
+    /// A request is written immediately if at most this many requests are pending. Otherwise, more
+    /// requests are likely to follow, and the writes are batched.
     /// </summary>
     private const int AloneMax = 1;
     private const int KeptMax = 1024;
@@ -162,7 +162,7 @@ internal sealed class RequestLane : IFrameSink
 
     ValueTask IFrameSink.OnPauseAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Returns a request for reuse after its reply was read.</summary>
+    /// <summary>Puts a request object back into the pool after its reply was read.</summary>
     internal void Return(PendingRequest request)
     {
         if (Interlocked.Increment(ref _keptCount) <= KeptMax)

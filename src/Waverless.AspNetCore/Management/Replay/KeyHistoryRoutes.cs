@@ -75,8 +75,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Writes the value as of <c>asOf</c>, a revision or a time. Without it, writes the current
-    /// value.
+    /// Writes the value that a key had at the revision or time in the query parameter <c>asOf</c>. If
+    /// the parameter is missing, writes the current value.
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="place">The key.</param>
@@ -161,7 +161,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             return;
         }
 
-        // Read the current value and the value before the change from the key's change log.
+        // Read two values from the change log: the key's current value, and its value before the
+        // change that is being undone.
         var (now, before) = (default(PastValue), default(PastValue));
         foreach (var upTo in (long[])[long.MaxValue, number - 1])
         {
@@ -197,7 +198,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var batch = new KvBatch();
         if (now.State == PastState.Absent)
         {
-            // It is not enough that the key is absent: it may have been written and deleted since.
+            // Require that the key is unchanged, not only absent: the key may have been written and
+            // deleted again since it was read.
             byte[] next = [.. place.Key.Span, 0];
             var since = Math.Max(now.Seen, now.Number);
             batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);

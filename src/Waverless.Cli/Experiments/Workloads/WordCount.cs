@@ -5,8 +5,8 @@ using Waverless.Cli.Experiments.Words;
 namespace Waverless.Cli.Experiments.Workloads;
 
 /// <summary>
-/// A workload that counts words. It splits a text into slices and stores each one as a key, which
-/// starts the function that counts the words of the slice.
+/// A workload that counts words. The input is split into slices, and each slice is stored under its
+/// own key. Each of these writes triggers a function that counts the words in the slice.
 /// </summary>
 internal static class WordCount
 {

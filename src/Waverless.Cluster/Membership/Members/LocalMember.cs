@@ -1,6 +1,6 @@
 namespace Waverless.Cluster.Membership;
 
-/// <summary>The record and the load that this node announces about itself.</summary>
+/// <summary>The membership record and the load report that this node announces about itself.</summary>
 internal sealed class LocalMember(ulong boot, MemberProfile profile)
 {
     public NodeId Id { get; } = profile.Address.Id;
@@ -23,7 +23,8 @@ internal sealed class LocalMember(ulong boot, MemberProfile profile)
         Record = Record with { Incarnation = claim.Incarnation + 1 };
 
     /// <summary>
-    /// Changes the boot number to one above that of an earlier process with the same id.
+    /// Sets this node's boot number to <paramref name="other"/> + 1, where <paramref name="other"/>
+    /// is the boot number of an earlier process with the same node id.
     /// </summary>
     public void Outbid(ulong other)
     {

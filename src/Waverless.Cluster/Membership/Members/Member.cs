@@ -20,7 +20,7 @@ internal sealed record Member(
 {
     public NodeId Id => Profile.Address.Id;
 
-    /// <summary>Whether the member may respond to messages.</summary>
+    /// <summary>Whether the member is possibly reachable: it is alive, leaving or suspected.</summary>
     public bool IsPresent =>
         State is MemberState.Alive or MemberState.Leaving or MemberState.Suspect;
 

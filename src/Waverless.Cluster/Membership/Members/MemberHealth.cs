@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// The claimed health of a node. If two claims have the same incarnation, the higher value is
-/// valid. The values are part of the wire format.
+/// The health of a node as reported in a membership update. If two updates have the same incarnation
+/// number, the one with the higher value wins. The values are part of the wire format.
 /// </summary>
 internal enum MemberHealth
 {

@@ -4,12 +4,15 @@ using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 
 namespace Waverless.Cluster.Moves;
 
-/// <summary>Encodes and decodes maps and node records for the metadata and for the disk.</summary>
+/// <summary>
+/// Encodes and decodes placement maps and node records, which are stored in the cluster's metadata
+/// and on disk.
+/// </summary>
 internal static class MapCodec
 {
     public static byte[] Encode(PlacementMap map) => map.ToWire().ToByteArray();
 
-    /// <summary>Decodes a map. Returns null if the bytes are invalid.</summary>
+    /// <summary>Decodes a placement map. Returns null if the bytes are invalid.</summary>
     public static PlacementMap? Decode(ReadOnlySpan<byte> bytes)
     {
         try

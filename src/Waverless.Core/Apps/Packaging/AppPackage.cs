@@ -39,7 +39,7 @@ public sealed record AppPackage(
     /// <summary>Warnings about file names whose encoding had to be guessed.</summary>
     internal ImmutableArray<string> NameWarnings { get; init; } = [];
 
-    /// <summary>Warnings about settings without effect that were accepted.</summary>
+    /// <summary>Warnings about settings that were accepted although they have no effect.</summary>
     internal ImmutableArray<string> SettingWarnings { get; init; } = [];
 
     /// <summary>All warnings to log when the package is deployed.</summary>

@@ -6,13 +6,16 @@ namespace Waverless.Apps;
 /// </summary>
 internal static class IndexKeys
 {
-    /// <summary>First characters of all such keys.</summary>
+    /// <summary>Prefix of all index keys.</summary>
     public const string Prefix = "~index/";
 
     /// <summary>Returns whether a key belongs to an index.</summary>
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith("~index/"u8);
 
-    /// <summary>Returns whether a key belongs to an index that the pattern does not name.</summary>
+    /// <summary>
+    /// Returns whether the key is an index key and the pattern does not begin with
+    /// <see cref="Prefix"/>.
+    /// </summary>
     public static bool AreHiddenFrom(KeyPattern pattern, ReadOnlySpan<byte> key) =>
         Contains(key) && !Contains(pattern.LiteralPrefix);
 }

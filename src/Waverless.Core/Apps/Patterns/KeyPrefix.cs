@@ -36,9 +36,9 @@ internal static class KeyPrefix
         prefix.IndexOfAnyExcept((byte)0xFF) < 0;
 
     /// <summary>
-    /// Returns whether a range that starts with the prefix and ends at <paramref name="to"/>
-    /// contains only keys with the prefix. This is the case if <paramref name="to"/> is not greater
-    /// than the smallest key above all keys with the prefix.
+    /// Returns whether all keys from the prefix up to <paramref name="to"/> (exclusive) begin with
+    /// the prefix. This is the case if <paramref name="to"/> does not exceed the prefix's upper
+    /// bound, which is the first key after all keys with the prefix.
     /// </summary>
     private static bool IsEnd(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> to)
     {
@@ -53,7 +53,7 @@ internal static class KeyPrefix
             return true;
         }
 
-        // That smallest key is prefix[..length] with its last byte incremented.
+        // The upper bound of the prefix is prefix[..length] with its last byte incremented.
         var head = to[..Math.Min(to.Length, length - 1)].SequenceCompareTo(prefix[..(length - 1)]);
         if (head != 0)
         {

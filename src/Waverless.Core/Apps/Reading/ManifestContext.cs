@@ -10,8 +10,8 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     public Scalars Scalars { get; } = new(errors);
 
     /// <summary>
-    /// Names of functions used as conditions, each with the function that declares the condition.
-    /// Checked after all functions were read.
+    /// Names of functions that are used as conditions, each paired with the function that uses the
+    /// condition. The names are checked after all functions have been read.
     /// </summary>
     public List<(YamlScalar Name, string User)> Conditions { get; } = [];
 

@@ -36,7 +36,10 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     /// <summary>Returns whether an index contains all entities.</summary>
     public bool Contains(string index) => Names.Contains(index);
 
-    /// <summary>Returns the names in this record that refer to one of the given indexes.</summary>
+    /// <summary>
+    /// Returns the items of <see cref="Names"/> that refer to one of the given indexes, whether the
+    /// index is complete or still being built.
+    /// </summary>
     public IEnumerable<string> KnownTo(IEnumerable<string> indexes) =>
         Names.IntersectBy(indexes, name => name.TrimStart(Building));
 

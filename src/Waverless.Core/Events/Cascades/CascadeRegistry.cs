@@ -97,7 +97,8 @@ internal sealed class CascadeRegistry(
     }
 
     /// <summary>
-    /// Records delayed messages, which start cascades of their own when they run.
+    /// Records that a cascade has sent delayed messages. Each of these messages starts a new cascade
+    /// when it runs.
     /// </summary>
     public void Deferred(in CascadeRef of, int count)
     {

@@ -18,8 +18,8 @@ internal sealed class LaneBand(byte priority)
     public bool IsSpilled { get; set; }
 
     /// <summary>
-    /// Whether an event was left on disk during the current read. The page that is being read may
-    /// not contain this event.
+    /// Whether a new event was stored only on disk, and not in memory, while a page of events was
+    /// being read. That page may not contain the new event.
     /// </summary>
     public bool SpilledSinceRead { get; set; }
 
@@ -29,6 +29,6 @@ internal sealed class LaneBand(byte priority)
     public bool Knows(in EventPosition position) =>
         (position.Revision, position.Ordinal).CompareTo((Last.Revision, Last.Ordinal)) <= 0;
 
-    /// <summary>Records that an event was left on disk.</summary>
+    /// <summary>Records that an event is stored only on disk and not in memory.</summary>
     public void Spill() => IsSpilled = SpilledSinceRead = true;
 }

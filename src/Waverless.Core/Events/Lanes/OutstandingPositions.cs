@@ -1,10 +1,10 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the ready records of one priority that are in memory and not yet deleted from the store.
-/// No records remain below the lowest tracked position. Positions that are read out of order, for
-/// example for an ordering key that was skipped, are kept in a separate set. Not thread-safe:
-/// callers hold the lock of the lane.
+/// Tracks the positions of the ready events of one priority that are in memory and not yet deleted
+/// from the store. The store has no such events below the lowest tracked position. Positions that are
+/// read out of order, for example for an ordering key that was skipped, are kept in a separate set.
+/// Not thread-safe: callers hold the lock of the lane.
 /// </summary>
 internal sealed class OutstandingPositions
 {

@@ -2,7 +2,10 @@ using Waverless.Concurrency;
 
 namespace Waverless.Events;
 
-/// <summary>Runs the events of a lane on a guest thread, one turn at a time.</summary>
+/// <summary>
+/// Runs a function's queued events on a guest thread. After each batch of events, this work item is
+/// queued again, so that other work can use the thread.
+/// </summary>
 internal sealed class LaneDrain(FunctionLane lane, LaneDispatcher dispatcher) : IThreadWork
 {
     public void Run()

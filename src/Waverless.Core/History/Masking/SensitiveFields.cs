@@ -5,9 +5,8 @@ using System.Collections.Immutable;
 namespace Waverless.History;
 
 /// <summary>
-/// Names of the fields whose values must not appear in the history, in logs and in error messages.
-/// The case of the names does not matter, nor do underscores and hyphens, so that a name matches
-/// under each naming policy of JSON.
+/// Names of the fields whose values must not appear in the history, logs or error messages. Matching
+/// ignores case, underscores and hyphens, so that a name matches under every JSON naming policy.
 /// </summary>
 internal sealed class SensitiveFields
 {
@@ -22,7 +21,9 @@ internal sealed class SensitiveFields
     private SensitiveFields(IEnumerable<string> names) =>
         _names = names.Select(Normalized).ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>Returns the fields of a function. Null if it has none.</summary>
+    /// <summary>
+    /// Creates the set of sensitive fields from their names. Returns null if there are no names.
+    /// </summary>
     public static SensitiveFields? Of(ImmutableArray<string> names) =>
         names.IsDefaultOrEmpty ? null : new SensitiveFields(names);
 

@@ -4,7 +4,8 @@ using Waverless.Views;
 namespace Waverless.History;
 
 /// <summary>
-/// An internal view of an encoded history record. Used by other nodes that repeat the invocation.
+/// An internal view that returns the encoded history record of an invocation. Other nodes use this
+/// view to replay the invocation.
 /// </summary>
 internal sealed class HistoryRecordView(InvocationHistory? history) : INodeView
 {

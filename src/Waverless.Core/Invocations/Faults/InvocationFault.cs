@@ -45,8 +45,8 @@ internal static class FaultyRun
     }
 
     /// <summary>
-    /// Replaces the outcome of an invocation whose process ended after the commit. An event whose
-    /// completion was committed does not run again.
+    /// Simulates a crash after the commit by replacing a successful result with an error. The result
+    /// of an event is kept if its completion was committed, so the event does not run again.
     /// </summary>
     public static async ValueTask<FunctionOutcome> LoseAsync(
         ValueTask<FunctionOutcome> ending,

@@ -20,8 +20,8 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class FunctionRunner
 {
-    // Invocation hosts are reused, except for delegate functions, which may keep a reference to their
-    // host after the call.
+    // Invocation hosts are reused, except for functions that are .NET delegates. A delegate may keep
+    // a reference to its host after the call.
     [ThreadStatic]
     private static InvocationHost? t_idle;
 
@@ -84,7 +84,7 @@ internal sealed class FunctionRunner
     /// <summary>Computes the delay before a failed step of a workflow runs again.</summary>
     public required RetryPolicy Retries { get; init; }
 
-    /// <summary>Measures the pauses before an attempt is repeated.</summary>
+    /// <summary>Clock for the delays before an attempt is repeated.</summary>
     public required TimeProvider Pauses { get; init; }
 
     /// <summary>Receives the start and the end of every invocation.</summary>
@@ -154,7 +154,8 @@ internal sealed class FunctionRunner
     }
 
     /// <summary>
-    /// Repeats a synchronous guest after a conflict, on the current guest thread.
+    /// Runs a synchronous function again on the current guest thread, after its commit had a
+    /// conflict.
     /// </summary>
     public FunctionOutcome RerunHere(
         FunctionOutcome outcome,
@@ -278,7 +279,8 @@ internal sealed class FunctionRunner
 
         if (activity is not null)
         {
-            // The activity is current only for the function, not for its caller.
+            // Restore the caller's activity, so that the caller does not continue in the function's
+            // activity.
             Activity.Current = around;
         }
 

@@ -48,7 +48,9 @@ internal sealed partial class InvocationHost
         Activity.Current = null;
     }
 
-    /// <summary>Replaces the values of the input's sensitive fields in a text.</summary>
+    /// <summary>
+    /// Masks the values of the input's sensitive fields wherever they occur in a string.
+    /// </summary>
     private string WithoutSecrets(string text)
     {
         if (Function.Sensitive is null)

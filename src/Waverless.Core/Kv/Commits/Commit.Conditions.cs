@@ -47,8 +47,8 @@ public sealed partial class Commit
     }
 
     /// <summary>
-    /// Requires that the record of an event still exists. If an event runs several times at once,
-    /// only the first commit that ends the event takes effect.
+    /// Requires that the record of an event still exists. If several runs process the same event
+    /// concurrently, only the first commit that completes the event takes effect.
     /// </summary>
     /// <param name="function">Name of the function in UTF-8, within the partition's app.</param>
     /// <param name="state">State of the event's record.</param>

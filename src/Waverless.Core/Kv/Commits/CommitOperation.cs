@@ -65,12 +65,15 @@ public ref struct CommitOperation
     /// </summary>
     public ReadOnlySpan<byte> PeerApp { get; internal set; }
 
-    /// <summary>Number of the other partition.</summary>
+    /// <summary>
+    /// Number of the partition that a new event is sent to, or that an accepted event came from.
+    /// </summary>
     public int PeerPartition { get; internal set; }
 
     /// <summary>
-    /// Due time and priority of a new event, or current position of the record that a completion
-    /// refers to. For an accepted event, also the revision and ordinal in the source partition.
+    /// For a new event, its due time and priority. For an event accepted from another partition, also
+    /// its revision and ordinal in that partition. For a completion, the current position of the
+    /// event.
     /// </summary>
     public EventPosition Position { get; internal set; }
 

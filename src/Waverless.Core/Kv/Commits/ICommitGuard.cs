@@ -5,6 +5,6 @@ namespace Waverless.Kv;
 /// </summary>
 internal interface ICommitGuard
 {
-    /// <summary>Adds the conditions to a commit for a partition.</summary>
+    /// <summary>Adds this guard's conditions to a commit that writes to the given partition.</summary>
     void AppendTo(Commit commit, PartitionId partition);
 }

@@ -20,7 +20,7 @@ internal sealed class Tally
 
     public void Record(long value) => _recorded[LogBuckets.Of(value)]++;
 
-    /// <summary>Adds the values that were recorded since the last call to a histogram.</summary>
+    /// <summary>Updates a histogram with the values that were recorded since the last call.</summary>
     /// <returns>The number of values.</returns>
     public uint TakeInto(Histogram into)
     {
@@ -45,8 +45,8 @@ internal sealed class Tally
     }
 
     /// <summary>
-    /// Writes the values that were not sent yet. Returns false and changes nothing if they do not
-    /// fit.
+    /// Encodes the values that have not been sent to other nodes yet. Returns false and changes
+    /// nothing if the values do not fit in the writer's buffer.
     /// </summary>
     public bool TryTell(ref ByteWriter writer)
     {

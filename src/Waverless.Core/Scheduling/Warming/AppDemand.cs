@@ -42,8 +42,8 @@ internal sealed class AppDemand
         var old = Math.Pow(0.5, seconds / HalfLifeSeconds);
         Concurrency = (Concurrency * old) + (busy * (1 - old));
 
-        // Also checks for other use of the app, because the run statistics do not include requests that the
-        // app's own HTTP server answers.
+        // Idleness is not derived from the run statistics, because they do not include requests that
+        // the app's own HTTP server answers.
         var isUsed = app.Warmth.TakeUse() || app.Active > 0;
         IdleSeconds = isUsed ? 0 : IdleSeconds + seconds;
     }

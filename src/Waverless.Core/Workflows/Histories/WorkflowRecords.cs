@@ -19,7 +19,8 @@ internal sealed class WorkflowRecords(string function, string id)
     public const string Prefix = "workflow/";
 
     /// <summary>
-    /// Size in bytes below which the last record is extended instead of adding another one.
+    /// New items are appended to the last record while that record is smaller than this number of
+    /// bytes.
     /// </summary>
     private const int ExtendedBelow = 1024;
 
@@ -42,7 +43,7 @@ internal sealed class WorkflowRecords(string function, string id)
     public static byte[] KeyOf(string function, string id) =>
         Encoding.UTF8.GetBytes($"{Prefix}{function}/{id}/");
 
-    /// <summary>Adds the status of a workflow whose start is in the same commit.</summary>
+    /// <summary>Adds the initial status of a workflow to the commit that starts the workflow.</summary>
     public static void PutStarting(
         Commit commit,
         FunctionAddress function,
@@ -87,8 +88,8 @@ internal sealed class WorkflowRecords(string function, string id)
     }
 
     /// <summary>
-    /// Returns whether the store contains exactly these records. Compares only the last record, because each
-    /// change appends the id of an event to the history.
+    /// Returns whether the stored history equals the history in this object. Comparing the last
+    /// record is sufficient, because every change appends an event id to the history.
     /// </summary>
     public async ValueTask<bool> AreStoredAsync(RecordReader store, CancellationToken ct) =>
         await store.ReadRecordAsync(KeyOf(_records.Count - 1), ct) is { } last
@@ -100,7 +101,10 @@ internal sealed class WorkflowRecords(string function, string id)
     /// </summary>
     public bool HasRecorded(string cause) => _causes.Contains(cause);
 
-    /// <summary>Adds an item that the code has begun or received. No inputs may be waiting.</summary>
+    /// <summary>
+    /// Appends a step that the workflow's code has started, or an input that the code has received.
+    /// <see cref="Waiting"/> must be empty.
+    /// </summary>
     public void Append(string cause, HistoryItem item) => Append(cause, item, isWaiting: false);
 
     /// <summary>Adds an input that the code will receive later.</summary>

@@ -7,11 +7,12 @@ internal sealed class WorkflowTimeline
 {
     private readonly List<WorkflowStep> _steps = [];
 
-    // Positions in the list of all steps, and of the waits for events that have not ended.
+    // _places maps each step number to its index in _steps. _waits lists the steps that are still
+    // waiting for an event.
     private readonly Dictionary<long, int> _places = [];
     private readonly List<(int Place, int After)> _waits = [];
 
-    // Number of events that no wait has received, by name.
+    // For each event name, the number of events that have arrived but that no step has consumed yet.
     private readonly Dictionary<string, int> _unread = new(StringComparer.Ordinal);
     private int _inputs;
     private bool _isCancelled;
@@ -61,7 +62,10 @@ internal sealed class WorkflowTimeline
         }
     }
 
-    /// <summary>Ends the steps that an event or a cancellation ends when the code runs.</summary>
+    /// <summary>
+    /// Marks the waiting steps as ended that are completed by an event or interrupted by a
+    /// cancellation.
+    /// </summary>
     private void EndWaits(HistoryItem input)
     {
         if (input is { Kind: HistoryKind.Raised, Type: not HistoryItem.Refused })

@@ -4,7 +4,8 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Finds commits that were made while the clock was ahead, by reading the change log backwards.
+/// Finds commits whose timestamps are too late because the clock was set to a future time. Reads the
+/// change log backwards.
 /// </summary>
 internal static class AheadSearch
 {

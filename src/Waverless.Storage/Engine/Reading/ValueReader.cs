@@ -24,7 +24,8 @@ internal static class ValueReader
         IBufferWriter<byte> into
     )
     {
-        // The newest state is faster to read than a snapshot, and usually confirmed.
+        // Try the newest state first. It is faster to read than a snapshot, and the shared log has
+        // usually confirmed all of its commits.
         if (queue.IsConfirmed(out var stamp))
         {
             var fullBytes = PartitionKeys.PrefixBytes + key.Length;
