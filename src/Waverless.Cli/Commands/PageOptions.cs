@@ -22,7 +22,7 @@ internal static class PageOptions
     {
         if (Nodes.JsonMembers.Text(answer, "next") is { } next)
         {
-            run.Output.Note($"There are more. Continue with: --after '{next}'");
+            run.Output.Note($"There are more items. Continue with: --after '{next}'");
         }
     }
 

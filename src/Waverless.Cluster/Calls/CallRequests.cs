@@ -172,7 +172,7 @@ internal sealed class CallRequests(
         if (CallCodec.Decode(wire, payload, timeout) is not { } request)
         {
             return new ValueTask<InvocationResult>(
-                InvocationResult.Fail(InvocationStatus.BadPayload, "The request has no valid call.")
+                InvocationResult.Fail(InvocationStatus.BadPayload, "The forwarded call is invalid.")
             );
         }
 

@@ -114,8 +114,8 @@ public sealed class EntityType<T>
         {
             throw new JsonException(
                 $"A later version of this program wrote '{entry.Key}': it has version "
-                    + $"{version} of {typeof(T).Name}, and this program knows {Version}. Update this "
-                    + "program."
+                    + $"{version} of {typeof(T).Name}, but this program supports up to {Version}. "
+                    + "Update this program."
             );
         }
 

@@ -55,8 +55,8 @@ internal sealed class FunctionTransaction(
             Fail(
                 new TransactionFailure(
                     InvocationStatus.Failed,
-                    "The function has ended its database transaction itself; expected no commit, "
-                        + "rollback or dispose. The node commits the transaction when the function "
+                    "The function has ended its database transaction itself. Do not commit, "
+                        + "roll back or dispose it. The node commits the transaction when the function "
                         + "returns, and rolls it back when the function throws."
                 )
             );

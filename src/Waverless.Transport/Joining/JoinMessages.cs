@@ -52,7 +52,7 @@ internal static class JoinMessages
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new JoinException(JoinError.NotTrusted, "A message cannot be read.", e);
+            throw new JoinException(JoinError.NotTrusted, "A join message is malformed.", e);
         }
     }
 

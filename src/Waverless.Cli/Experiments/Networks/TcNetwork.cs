@@ -48,7 +48,7 @@ internal sealed class TcNetwork : ILimitedNetwork
     {
         if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
         {
-            throw new IOException("Network namespaces require Linux and the user root");
+            throw new IOException("Network namespaces require Linux and root privileges");
         }
 
         var network = new TcNetwork(await NetworkNamespace.CreateAsync(ct), nodes, limits);

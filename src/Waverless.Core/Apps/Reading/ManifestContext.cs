@@ -42,7 +42,7 @@ internal sealed class ManifestContext(string app, ErrorList errors)
 
         if (PlaceholderCorrection.Correct(text.Value) is { } correct)
         {
-            var message = $"The key pattern {text.Kind} matches only a key with the same text";
+            var message = $"The key pattern {text.Kind} matches only this literal key";
             Errors.AddIneffective(text, message, $"{correct}, where '{{}}' is a placeholder");
         }
 

@@ -60,7 +60,7 @@ internal sealed partial class FunctionInvoker
         return why is not null
                 ? InvocationResult.Fail(
                     InvocationStatus.NotCallable,
-                    $"'{function.Address}' {why}: it cannot be run again from the history."
+                    $"'{function.Address}' {why}. The invocation cannot be run again from the history."
                 )
             : replay.Preview is null ? null
             : CommitPreview.Refuse(function);

@@ -34,7 +34,7 @@ internal static class FaultyRun
         {
             return InvocationResult.Fail(
                 InvocationStatus.Failed,
-                $"'{call.Address}' failed, as the test has planned."
+                $"'{call.Address}' failed because the test injected a fault."
             );
         }
 
@@ -65,6 +65,6 @@ internal static class FaultyRun
     private static InvocationResult Crashed(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.Unavailable,
-            $"The node crashed while it ran '{call.Address}', as the test has planned."
+            $"The node crashed while it ran '{call.Address}', because the test injected a fault."
         );
 }
