@@ -28,7 +28,7 @@ internal static class ZipReader
 
         if (at != directory.End)
         {
-            const string Reason = "The zip's central directory has extra data after its last entry.";
+            const string Reason = "The zip's central directory has data after its last entry.";
             throw content.Refuse(PackageProblem.Corrupt, null, Reason);
         }
 
