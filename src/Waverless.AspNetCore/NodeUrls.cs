@@ -23,7 +23,7 @@ internal static class NodeUrls
         WebHostDefaults.HttpsPortsKey,
     ];
 
-    /// <summary>Adds the address to the host's server before the server starts.</summary>
+    /// <summary>Adds the node's HTTP address to the host's server before the server starts.</summary>
     public static void Apply(IServiceProvider services)
     {
         var server = services.GetService<IServer>();
@@ -55,14 +55,14 @@ internal static class NodeUrls
         }
         catch (Exception e) when (e is InvalidOperationException or OptionsValidationException)
         {
-            // The node reports the same error when it starts.
+            // Ignore the configuration error here. The node reports it at startup.
             return null;
         }
     }
 
     /// <summary>
-    /// Returns the URL to listen on: the node's own if it is a loopback address, otherwise one for
-    /// all addresses, so that local tools can connect too. Null for HTTPS.
+    /// Returns the URL to listen on. A loopback URL is used as it is. For any other URL, the node
+    /// listens on all addresses, so that local tools can connect too. Null for HTTPS.
     /// </summary>
     private static string? UrlOf(ClusterNode self)
     {

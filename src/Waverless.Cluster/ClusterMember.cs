@@ -167,8 +167,8 @@ internal sealed class ClusterMember : IClusterMember
 
         _services.Tasks.Start(() => Triggers!.RunAsync(_connection.Stopping));
         _services.Tasks.Start(() => Catalog.RunAsync(_connection.Stopping));
-        // If catching up takes too long, the node starts with the state that it has. It follows the
-        // catalog as soon as the metadata can be reached.
+        // If catching up with the cluster takes too long, the node starts with its local state. The
+        // node applies the cluster's deployments as soon as the metadata can be reached.
         await using var timer = _time.CreateTimer(
             static state => ((ClusterMember)state!).GiveUp(),
             this,
@@ -346,7 +346,7 @@ internal sealed class ClusterMember : IClusterMember
     }
 
     /// <summary>
-    /// Returns the nodes that a deployment waits for: all members that are present.
+    /// Returns the nodes that a deployment waits for: all members that are alive, leaving or suspected.
     /// </summary>
     private List<NodeId> Present() =>
         [.. Members.Current.Members.Where(member => member.IsPresent).Select(member => member.Id)];

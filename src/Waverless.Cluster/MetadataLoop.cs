@@ -6,7 +6,7 @@ namespace Waverless.Cluster;
 internal static class MetadataLoop
 {
     /// <param name="follow">
-    /// Reads the metadata and watches it for changes. Called again when it ends.
+    /// Reads the metadata and watches it for changes. Called again whenever its task ends.
     /// </param>
     /// <param name="away">Called when the metadata cannot be reached.</param>
     /// <param name="pause">The delay before the next attempt.</param>
@@ -31,7 +31,7 @@ internal static class MetadataLoop
             }
             catch (OperationCanceledException) when (either.IsCancellationRequested)
             {
-                // The node stops, or the metadata must be read again.
+                // The node is stopping, or the metadata must be read again.
             }
             catch (StorageException failure)
             {
@@ -49,7 +49,7 @@ internal static class MetadataLoop
         }
         catch (OperationCanceledException)
         {
-            // The loop condition checks the token.
+            // Cancellation only ends the pause. The calling loop checks the token and exits.
         }
     }
 }

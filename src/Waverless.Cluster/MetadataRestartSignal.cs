@@ -1,8 +1,8 @@
 namespace Waverless.Cluster;
 
 /// <summary>
-/// Restarts all loops that watch the metadata after the metadata's disk was replaced by an older
-/// copy. A watch would not notice such a change.
+/// Restarts all loops that watch the metadata when they may have missed a change, for example
+/// because the stored metadata was replaced by an older copy.
 /// </summary>
 internal sealed class MetadataRestartSignal : IDisposable
 {
@@ -11,9 +11,9 @@ internal sealed class MetadataRestartSignal : IDisposable
     /// <summary>Cancelled when the metadata must be read again from the start.</summary>
     public CancellationToken Current => Volatile.Read(ref _current).Token;
 
-    /// <summary>Restarts all followers of the metadata.</summary>
+    /// <summary>Restarts all loops that watch the metadata.</summary>
     public void Renew() =>
-        // The previous source is not disposed, because followers may still use its token.
+        // The previous token source is not disposed, because running loops may still use its token.
         Interlocked.Exchange(ref _current, new CancellationTokenSource()).Cancel();
 
     public void Dispose() => _current.Dispose();

@@ -48,7 +48,7 @@ internal sealed class DecompressedStream : ReadStream
 
     /// <summary>Reads decompressed data. Returns 0 at the end of the body.</summary>
     /// <exception cref="IOException">
-    /// The body is truncated, or does not have the encoding.
+    /// The body is truncated, or is not compressed with the declared encoding.
     /// </exception>
     public override async ValueTask<int> ReadAsync(
         Memory<byte> buffer,

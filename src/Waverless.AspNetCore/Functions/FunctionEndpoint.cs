@@ -76,7 +76,7 @@ internal sealed class FunctionEndpoint(
         return CallAsync(context, function, trigger);
     }
 
-    /// <summary>Calls a function through a route of its own.</summary>
+    /// <summary>Calls a function through a custom route that the function declares.</summary>
     public Task InvokeAsync(HttpContext context, OwnRoute route)
     {
         var (app, name) = (route.Function.App, route.Function.Function);
@@ -172,8 +172,8 @@ internal sealed class FunctionEndpoint(
     }
 
     /// <summary>
-    /// Waits for the rest of a short body before the call starts. A stream would need its own
-    /// connection to another node, and could not be sent again if that node is lost.
+    /// Reads the rest of a short request body, and then starts the call. A streamed body would need its
+    /// own connection if the call runs on another node, and could not be sent again if that node fails.
     /// </summary>
     private async Task ReceiveAndRunAsync(
         HttpContext context,

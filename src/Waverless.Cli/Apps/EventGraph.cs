@@ -3,7 +3,9 @@ using Waverless.Cli.Nodes;
 
 namespace Waverless.Cli.Apps;
 
-/// <summary>The graph of functions that start each other, of all apps or of one.</summary>
+/// <summary>
+/// Graph that shows which functions start which other functions. Covers one app or all apps.
+/// </summary>
 /// <param name="Functions">Addresses of the functions, sorted.</param>
 /// <param name="Starts">Triggers from outside, such as HTTP, by function.</param>
 /// <param name="Edges">
@@ -17,7 +19,9 @@ internal sealed record EventGraph(
     IReadOnlyList<string[]> Cycles
 )
 {
-    /// <summary>Description of the load, by function. Functions without calls have none.</summary>
+    /// <summary>
+    /// Formatted load figures, by function. Functions that were not called have no entry.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Load { get; private init; } =
         new Dictionary<string, string>();
 

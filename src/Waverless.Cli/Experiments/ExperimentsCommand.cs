@@ -93,7 +93,8 @@ internal static class ExperimentsCommand
             await ResultFiles.CheckAsync(run.Terminal.PathOf(planned), append: false, ct);
         }
 
-        // Created first, so that a failure does not discard the results of the other experiments.
+        // Create the network before any experiment runs. If the creation failed later, the results
+        // of the earlier experiments would be lost.
         await using var network = parts.Contains(ExperimentPart.Cluster)
             ? await cluster.CreateNetworkAsync(run, ct)
             : null;
@@ -140,7 +141,9 @@ internal static class ExperimentsCommand
         return runs.Any(one => one.Errors > 0) ? ExitCode.Failed : ExitCode.Ok;
     }
 
-    /// <exception cref="ToolException">An option belongs to a part that does not run.</exception>
+    /// <exception cref="ToolException">
+    /// An option applies only to an experiment that is not selected.
+    /// </exception>
     private static ExperimentPart[] PartsOf(CommandRun run, ClusterOptions cluster)
     {
         var hasRuntime = run.Get(Kinds) is { Length: > 0 };

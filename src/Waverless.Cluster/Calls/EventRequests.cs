@@ -22,8 +22,8 @@ internal sealed class EventRequests(
 )
 {
     /// <summary>
-    /// Time after a function's deadline at which the event's owner is notified that the function is
-    /// still running.
+    /// Delay after a function's deadline. If the function is still running after this delay, the
+    /// node that owns the event is notified.
     /// </summary>
     private static readonly TimeSpan OverdueAfter = OverdueRuns.UnwindingMax;
 
@@ -85,8 +85,8 @@ internal sealed class EventRequests(
         wire.Value = null;
         if (!function.Gate.TryEnter())
         {
-            // Discard the value that was sent with the event. The value could be outdated after the wait,
-            // and would use memory while the event waits.
+            // The event must wait for a free slot. Discard the key's value that was sent with the
+            // event, because the value would use memory in the meantime and could become outdated.
             value = null;
             if (await WaitAsync(function, ct) is { } refused)
             {
@@ -95,7 +95,8 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // The owner can ask for the outcome later, so the function gets its full timeout.
+                // The function gets its full timeout even if the request times out first, because
+                // the node that owns the event can ask for the outcome later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }
@@ -148,8 +149,8 @@ internal sealed class EventRequests(
                 && runner.Stopping.IsCancellationRequested
             )
             {
-                // This node cancelled the function because the node is stopping, so the attempt does not
-                // count as a failure.
+                // The function was cancelled because this node is stopping. That must not count as
+                // a failed attempt.
                 result = result with
                 {
                     Status = InvocationStatus.Unavailable,
@@ -186,13 +187,13 @@ internal sealed class EventRequests(
         }
         catch (ObjectDisposedException)
         {
-            // The function has just ended.
+            // The function has just ended, so there is nothing to cancel.
         }
     }
 
     /// <summary>
-    /// Waits until the function accepts another invocation. Returns the error if it does not,
-    /// otherwise null.
+    /// Waits until the function's concurrency limit allows another invocation. Returns null on
+    /// success, otherwise the error.
     /// </summary>
     private static async ValueTask<InvocationResult?> WaitAsync(
         DeployedFunction function,
@@ -269,7 +270,7 @@ internal sealed class EventRequests(
                 return function;
             }
 
-            // The app was replaced in the meantime, or it was retired because the node stops.
+            // The app was replaced in the meantime, or is being unloaded because the node is stopping.
             if (
                 !catalog.Current.TryFind(wire.App, wire.Function, out var now)
                 || now.App == function.App

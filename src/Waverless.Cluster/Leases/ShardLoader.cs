@@ -35,8 +35,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
 
     /// <summary>
-    /// Called when the starting node begins to load the events of its partitions. Further shards
-    /// are loaded with their events when the node is ready.
+    /// Called during startup when the node begins to load the events of its partitions. After this
+    /// call, only the metadata shard can be loaded until the node is ready.
     /// </summary>
     public void Started() => _hasStarted = true;
 
@@ -60,7 +60,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     }
 
     /// <summary>
-    /// Starts a run, because the owners have changed or a partition must be reloaded.
+    /// Starts to load and delete partitions as needed. Call this method when shard owners have
+    /// changed or a partition must be reloaded.
     /// </summary>
     public void Signal()
     {
@@ -73,17 +74,14 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         }
     }
 
-    /// <summary>
-    /// Compares the partitions of this node with the database, and reloads those that have more
-    /// commits than the database.
-    /// </summary>
+    /// <summary>Reloads each partition whose local copy has more commits than the database.</summary>
     /// <exception cref="StorageException">The database cannot be reached.</exception>
     public async Task CheckAsync()
     {
         var own = Enumerable.Range(0, IClusterRegistry.ShardCount).Where(IsOwn).ToList();
 
-        // Read the engine before the database, because the database may receive further commits in
-        // between.
+        // Read the local revisions first. In the opposite order, a commit between the two reads
+        // would look as if the database had lost it.
         var expected = parts.Engine.Partitions.ToDictionary(
             static partition => partition,
             partition => _transfer.LastOf(partition).Number
@@ -180,7 +178,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         var heads = await parts.Database.Log.FindAsync(shards, parts.Stopping);
         await LoadAsync(heads);
 
-        // Discard events that were queued by commits that completed while their partition was closed.
+        // Commits that completed while their partition was closed may have queued events. Discard
+        // those events.
         foreach (var head in heads)
         {
             Forget(head.Partition);
@@ -238,8 +237,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         var waiting = new Queue<LogHead>(heads);
         List<Task> loads = [.. Enumerable.Range(0, LoadsMax).Select(_ => LoadAsync(waiting))];
 
-        // Wait for all loads before a failure is reported, because a second run must not load the
-        // same partitions at the same time.
+        // Wait for all loads before reporting a failure. Otherwise a retry could load a partition
+        // that is still being loaded.
         foreach (var load in loads)
         {
             await load.ConfigureAwait(

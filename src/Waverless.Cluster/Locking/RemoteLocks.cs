@@ -9,8 +9,8 @@ using Waverless.Locks;
 namespace Waverless.Cluster.Locking;
 
 /// <summary>
-/// Acquires locks for keys that other nodes own. Each hold has a number, so a repeated request
-/// keeps its place in the queue.
+/// Acquires locks for keys that other nodes own. A repeated lock request has the same number as the
+/// original request, and so keeps its place in the lock's queue.
 /// </summary>
 internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadlocks deadlocks)
     : IRemoteLocks
@@ -49,8 +49,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
             }
             catch (OperationCanceledException)
             {
-                // Not awaited. If the release is lost, the owner removes the waiting request after
-                // this node has stopped repeating it.
+                // The release is not awaited. If the release message is lost, the key's owner still
+                // drops the waiting lock request, because this node no longer repeats the request.
                 _ = ReleaseAsync(holder, recordIsGone: false).AsTask();
                 throw;
             }

@@ -16,7 +16,7 @@ internal readonly record struct BytesField(int Number, ReadOnlySequence<byte> Va
 
     private const uint LengthDelimited = 2;
 
-    /// <summary>Returns a message that is followed by this field.</summary>
+    /// <summary>Returns the bytes of a message with this field appended.</summary>
     /// <param name="buffer">
     /// Buffer that contains the message, and has room for <see cref="PrefixBytesMax"/> more bytes.
     /// </param>

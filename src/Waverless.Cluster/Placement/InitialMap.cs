@@ -37,8 +37,8 @@ internal static class InitialMap
     }
 
     /// <summary>
-    /// Returns a placeholder for a node that has not received the map yet. All requests are sent to
-    /// a node that has the map.
+    /// Returns a temporary placement map for a node that has not received the real one yet. The
+    /// temporary map routes all requests to <paramref name="asked"/>.
     /// </summary>
     public static PlacementMap Unknown(NodeId asked) =>
         new(0, [.. Enumerable.Repeat(asked, Shards.Count)]);

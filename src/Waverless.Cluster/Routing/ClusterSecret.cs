@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// The secret that all nodes of a cluster share. With it, a node can verify tokens that another
-/// node has issued. The first node that needs the secret creates it in the metadata.
+/// The secret that all nodes of a cluster share. A node uses the secret to verify tokens that
+/// another node has issued. The first node that needs the secret creates it in the metadata.
 /// </summary>
 internal sealed class ClusterSecret(TimeProvider time)
 {

@@ -4,16 +4,16 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Creates the ids of this node's commits, by which a commit can be repeated after its owner was
-/// lost. Several client ids are used in turn, because the store remembers only the latest 64 ids of
-/// each client. Thread-safe.
+/// Creates ids for this node's commits. The id makes it safe to retry a commit after the connection
+/// to the partition's owner was lost. Several client ids are used in turn, because the store keeps
+/// only the latest 64 command ids of each client. Thread-safe.
 /// </summary>
 /// <param name="bootId">Identifies this start of the node.</param>
 internal sealed class CommandIds(ulong bootId)
 {
     /// <summary>
-    /// Number of client ids. A commit can be repeated until 1,024 later commits of this node to the
-    /// same shard have started.
+    /// Number of client ids. A commit can be retried safely until this node has started 1,024 more
+    /// commits to the same shard.
     /// </summary>
     private const ulong Clients = 16;
 

@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// The total time for all attempts of a call to reach a node. It starts again when the connection
-/// to a node is lost after the call was sent.
+/// Limits the total time that a call spends on attempts to reach a node. The time is reset if the
+/// connection is lost after the call was sent.
 /// </summary>
 internal sealed class ReachBudget(TimeProvider time)
 {

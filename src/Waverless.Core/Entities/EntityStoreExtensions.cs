@@ -74,7 +74,7 @@ public static class EntityStoreExtensions
     /// Null if it does not expire.
     /// </param>
     /// <param name="ct">Cancels the operation before the commit.</param>
-    /// <exception cref="InvalidOperationException">The new state has another key.</exception>
+    /// <exception cref="InvalidOperationException">The updated entity has a different key.</exception>
     public static ValueTask<CommitResult> UpdateAsync<T>(
         this IKvStore store,
         EntityKey<T> key,

@@ -18,10 +18,10 @@ internal interface IWorkflowHost
     /// <summary>Computes the delay before a failed step runs again.</summary>
     RetryPolicy Retries { get; }
 
-    /// <summary>Creates ids.</summary>
+    /// <summary>Creates ids for workflows, and provides the retention time of their records.</summary>
     JobRecords Records { get; }
 
-    /// <summary>The store.</summary>
+    /// <summary>Storage engine that contains the workflow records.</summary>
     IStorageEngine Engine { get; }
 
     /// <summary>Revision of the commit that contains the event of the invocation.</summary>

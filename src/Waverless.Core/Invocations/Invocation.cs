@@ -63,7 +63,7 @@ public sealed class Invocation
     internal EventWindow? Window { get; init; }
 
     /// <summary>
-    /// Whether an event started the function. A failed attempt of an event is retried.
+    /// Whether an event or a batch of events started the function. If so, a failed attempt is retried.
     /// </summary>
     internal bool IsOfEvent => Event is not null || Window is not null;
 
@@ -114,7 +114,10 @@ public sealed class Invocation
     /// <summary>Whether the invocation shares the concurrency slot of one of its callers.</summary>
     internal bool SharesPlace { get; init; }
 
-    /// <summary>Gate in which the invocation has its own slot. Null if it has none.</summary>
+    /// <summary>
+    /// Concurrency limiter in which the invocation holds its own slot. Null if the invocation has
+    /// no slot of its own.
+    /// </summary>
     internal Gate? Gate =>
         SharesPlace ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;
 

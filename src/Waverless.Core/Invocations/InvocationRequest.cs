@@ -116,8 +116,8 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// Caller whose cancellation token is only observed once the call takes longer than usual. Null if the
-    /// token is observed from the start of the call.
+    /// Set if the caller's cancellation token should be observed only after the call has taken
+    /// longer than usual. Null if the token is observed from the start of the call.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }
 

@@ -114,8 +114,8 @@ public enum InvocationStatus
     LockLost,
 
     /// <summary>
-    /// The function ran again after a conflict and made a different call than in its previous run,
-    /// whose response is recorded. Caused by the function.
+    /// The function ran again after a conflict, and one of its calls differed from the call that
+    /// was recorded in its previous run. Caused by the function.
     /// </summary>
     Diverged,
 

@@ -25,8 +25,9 @@ internal sealed record ResponseHead(
     private const string Colon = ": ";
 
     /// <summary>
-    /// Combines the media type and the head into one text, for stored responses. Neither a media
-    /// type nor a header contains a line feed. Without a head, the text is the media type.
+    /// Combines the media type, the status and the headers of a response into one string for
+    /// storage. The parts are separated by line feeds, which none of them can contain. Returns only
+    /// the media type if <paramref name="head"/> is null.
     /// </summary>
     public static string? Join(string? contentType, ResponseHead? head) =>
         head is null

@@ -85,7 +85,7 @@ public static class KvStoreExtensions
         CancellationToken ct = default
     ) => store.SetAsync(key, Encoding.UTF8.GetBytes(value), ct);
 
-    /// <summary>Writes text that expires as a value in UTF-8.</summary>
+    /// <summary>Writes text as a UTF-8 value that expires.</summary>
     /// <param name="store">Store of the app.</param>
     /// <param name="key">The key.</param>
     /// <param name="value">The text.</param>

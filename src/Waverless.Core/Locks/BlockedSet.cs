@@ -21,11 +21,13 @@ internal sealed class BlockedSet
 
     public bool Has(Invocation invocation) => _waits.ContainsKey(invocation);
 
-    /// <summary>Returns the blocked invocations that were admitted by a gate.</summary>
+    /// <summary>
+    /// Returns the blocked invocations that hold a slot in the given concurrency limiter.
+    /// </summary>
     public IReadOnlyList<Invocation> At(Gate gate) =>
         _places.TryGetValue(gate, out var places) ? places : [];
 
-    /// <summary>Removes a wait that can end without intervention.</summary>
+    /// <summary>Removes a waiting invocation that is not part of a deadlock.</summary>
     public void Remove(BlockedInvocation wait)
     {
         for (var blocked = wait.Waiter; blocked is not null; blocked = blocked.Parent)

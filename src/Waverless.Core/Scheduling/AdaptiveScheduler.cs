@@ -90,8 +90,8 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Selects the node with the lowest cost from the owner of the data and a subset of the other
-    /// nodes.
+    /// Selects the node with the lowest cost. The candidates are the node that owns the data and a
+    /// subset of the other nodes.
     /// </summary>
     private int NearHome(
         in PlacementEstimate estimate,
@@ -130,8 +130,8 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Returns the expected response time in milliseconds. If it exceeds <paramref name="bound"/>,
-    /// the result may be incomplete.
+    /// Returns the expected response time in milliseconds. The calculation stops early, and returns
+    /// a partial sum, once the sum reaches <paramref name="bound"/>.
     /// </summary>
     private double Cost(
         in PlacementEstimate estimate,
@@ -205,8 +205,8 @@ internal sealed class RecentStarts
     private readonly ulong[] _entries = new ulong[EntriesMax];
 
     /// <summary>
-    /// Returns whether the app was sent to the node during the current or the previous interval between the
-    /// node's load reports.
+    /// Returns whether an invocation of the app was sent to the node in the current or the previous
+    /// load report interval.
     /// </summary>
     public bool Contains(in NodeView node, ulong app) =>
         Holds(KeyOf(node.Id, node.Report, app)) || Holds(KeyOf(node.Id, node.Report - 1, app));

@@ -26,7 +26,9 @@ internal static class FixedLog
     /// <summary>ln(1 + i / 256) in units of 2^-64.</summary>
     private static readonly ulong[] Table = BuildTable();
 
-    /// <summary>Returns -ln(u), from 0 to 53 ln 2, in units of 2^-56.</summary>
+    /// <summary>
+    /// Returns -ln(u) for u = ((x >> 11) + 1) / 2^53. The result is from 0 to 53 ln 2, in units of 2^-56.
+    /// </summary>
     public static long NegativeLog(ulong x)
     {
         var v = (x >> 11) + 1;

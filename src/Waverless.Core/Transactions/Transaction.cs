@@ -76,7 +76,8 @@ internal sealed class Transaction(
             return page;
         }
 
-        // The page also reveals the first key of the next page, so the range must include this key.
+        // The result also depends on the first key of the next page, so the range that is checked
+        // for conflicts must include that key.
         var (from, to) =
             page.Next is not { } next ? (range.From, range.To)
             : range.Reverse ? (next, range.To)
@@ -170,8 +171,8 @@ internal sealed class Transaction(
     }
 
     /// <summary>
-    /// Adds the written keys to the conditions, for <c>isolation: snapshot</c>. If two runs write
-    /// the same key, only the first commit takes effect. Reads are not checked.
+    /// Adds a commit condition for each written key, for <c>isolation: snapshot</c>. If two runs
+    /// write the same key, only the first commit takes effect. Reads are not checked.
     /// </summary>
     private async ValueTask NoteWrittenAsync(CancellationToken ct)
     {
@@ -281,7 +282,7 @@ internal sealed class DiscardingBufferWriter : IBufferWriter<byte>
 
     public void Advance(int count)
     {
-        // The data is not needed.
+        // Intentionally empty: the written bytes are discarded.
     }
 
     public Memory<byte> GetMemory(int sizeHint = 0)

@@ -17,7 +17,7 @@ internal sealed class JsonTypes
     /// <summary>Full name of the JSON context. Null if there is none.</summary>
     public string? Context { get; }
 
-    /// <summary>Name of the JSON context for messages.</summary>
+    /// <summary>Name of the JSON context, as shown in diagnostics.</summary>
     public string Name { get; private init; } =
         "a JsonSerializerContext that is set in [Functions]";
 

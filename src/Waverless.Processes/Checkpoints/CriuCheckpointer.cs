@@ -34,7 +34,7 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
 
     private static readonly Lock _trialGate = new();
 
-    // The result depends only on the machine, so all nodes in this process share it.
+    // Whether CRIU works depends only on the machine, so all nodes in this process share one check.
     private static Task<string?>? _trial;
 
     private readonly Lock _gate = new();
@@ -90,8 +90,8 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
         }
         catch (TimeoutException)
         {
-            // CRIU runs its own code in the process and was killed before it could remove this
-            // code.
+            // CRIU injects code into the process and was killed before it could remove that code,
+            // so the process is no longer safe to use.
             throw new CheckpointException(
                 $"CRIU did not create it within {patience}.",
                 isProcessSound: false
@@ -176,7 +176,9 @@ internal readonly record struct Outputs(string Standard, string Error)
     public void Write(string folder) =>
         File.WriteAllLines(Path.Combine(folder, FileName), [Standard, Error]);
 
-    /// <summary>Returns the CRIU arguments that replace the pipes.</summary>
+    /// <summary>
+    /// Returns the CRIU arguments that connect a restored process to new output pipes.
+    /// </summary>
     public IEnumerable<string> InheritArguments() =>
         new[] { (1, Standard), (2, Error) }
             .Where(pair => pair.Item2.StartsWith("pipe:", StringComparison.Ordinal))

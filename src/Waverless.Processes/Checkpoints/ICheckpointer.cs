@@ -21,15 +21,13 @@ internal interface ICheckpointer
     /// </summary>
     Task<string?> ProbeAsync();
 
-    /// <summary>
-    /// Returns the command that starts a process whose checkpoint can be created.
-    /// </summary>
+    /// <summary>Returns the command that starts a process with support for checkpoints.</summary>
     /// <param name="plan">Command for a normal start.</param>
     /// <param name="folder">Folder for the checkpoint.</param>
     StartPlan Starting(StartPlan plan, string folder);
 
     /// <summary>Creates a checkpoint of a process and its child processes.</summary>
-    /// <param name="process">Id of the first process of the session.</param>
+    /// <param name="process">Id of the root process, which is the session leader.</param>
     /// <param name="folder">Folder for the checkpoint. It must not exist.</param>
     /// <param name="patience">Maximum duration.</param>
     /// <param name="ct">Cancels the operation.</param>

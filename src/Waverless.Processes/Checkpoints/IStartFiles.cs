@@ -9,29 +9,35 @@ namespace Waverless.Processes.Checkpoints;
 /// </summary>
 internal interface IStartFiles
 {
-    /// <summary>Folder that contains the files.</summary>
+    /// <summary>Folder that contains the startup cache files.</summary>
     string Root { get; }
 
-    /// <summary>Whether the files are written only when the process ends.</summary>
+    /// <summary>Whether the startup cache files are written only when the process ends.</summary>
     bool NeedsEnd { get; }
 
-    /// <summary>Returns the paths of the files. Empty if they are missing or incomplete.</summary>
+    /// <summary>
+    /// Returns the paths of the startup cache files. Empty if the files are missing or incomplete.
+    /// </summary>
     IReadOnlyList<string> Find();
 
-    /// <summary>Returns a command that starts the app and records the data for the files.</summary>
+    /// <summary>
+    /// Returns a command that starts the app and records the data for the startup cache files.
+    /// </summary>
     StartPlan Learning(StartPlan plan);
 
-    /// <summary>Returns a command that starts the app with the files.</summary>
+    /// <summary>Returns a command that starts the app with the startup cache files.</summary>
     StartPlan Using(StartPlan plan);
 
     /// <summary>
-    /// Creates the files from the recorded data while the app is running. Returns false if that
-    /// fails.
+    /// Creates the startup cache files from the recorded data while the app is running. Returns
+    /// false on failure.
     /// </summary>
     Task<bool> MakeAsync(CancellationToken ct);
 
-    /// <summary>Installs files that another node has created.</summary>
+    /// <summary>Installs startup cache files that another node has created.</summary>
     /// <param name="folder">Folder with the files. It may be moved.</param>
-    /// <exception cref="InvalidDataException">The folder contains other files.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The folder does not contain the expected files.
+    /// </exception>
     void Take(string folder);
 }

@@ -6,8 +6,8 @@ namespace Waverless.Processes.Checkpoints;
 internal static class RestoreFile
 {
     /// <summary>
-    /// Environment variable with the file's path. Without it, no checkpoints of a process are
-    /// created.
+    /// Environment variable that contains the path of the restore file. If the variable is not set
+    /// for a process, no checkpoint of the process is created.
     /// </summary>
     public const string Variable = "WAVERLESS_RESTORE";
 

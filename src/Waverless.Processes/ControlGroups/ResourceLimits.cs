@@ -10,8 +10,8 @@ internal sealed record ResourceLimits(long? MemoryBytes, int Tasks, double Cpus 
 {
     /// <summary>
     /// Returns the limits of an app. The memory limit is the largest <c>limits: memory</c> of its
-    /// functions, because they share a process. The default value is ignored, because it is meant
-    /// for WebAssembly and too low for the runtimes of most languages.
+    /// functions, because they share a process. Functions with the default memory limit are ignored,
+    /// because that limit is meant for WebAssembly and too low for the runtimes of most languages.
     /// </summary>
     public static ResourceLimits Of(AppManifest manifest, ProcessOptions options)
     {

@@ -43,8 +43,9 @@ internal sealed class SharedInstance(
     public TimeSpan IdleMax => options.IdleTimeout;
 
     /// <summary>
-    /// Returns the process, and starts it if necessary. The process is not stopped until the caller
-    /// exits its <see cref="ProcessInstance.Users"/>.
+    /// Returns the process, and starts it if necessary. The caller is counted in
+    /// <see cref="ProcessInstance.Users"/>, and the process is not stopped until the caller
+    /// releases that count.
     /// </summary>
     /// <param name="ct">Cancels waiting for the process.</param>
     /// <param name="tells">
@@ -102,9 +103,7 @@ internal sealed class SharedInstance(
         }
     }
 
-    /// <summary>
-    /// Time without calls after which the source may create a checkpoint of the process.
-    /// </summary>
+    /// <summary>Idle time after which a checkpoint of the process may be created.</summary>
     private TimeSpan Rest => Shorter(TimeSpan.FromSeconds(1), options.IdleTimeout);
 
     private string Unloaded => $"The app '{app}' is being replaced or unloaded.";
@@ -145,7 +144,7 @@ internal sealed class SharedInstance(
     private static Task<ProcessInstance> Fail(string reason) =>
         Task.FromException<ProcessInstance>(new StartFailedException(reason));
 
-    /// <summary>Starts a process. The caller must hold the lock.</summary>
+    /// <summary>Starts a process. The caller must hold <c>_gate</c>.</summary>
     private Task<ProcessInstance> Begin(
         TimeSpan pause,
         Func<CancellationToken, Task<ProcessInstance>> start,
@@ -258,8 +257,8 @@ internal sealed class SharedInstance(
     }
 
     /// <summary>
-    /// Passes an idle process to the source, which can use the process to prepare faster starts.
-    /// Callers wait until the source returns a process.
+    /// Tries to use an idle process to prepare faster starts, for example by creating a checkpoint.
+    /// New calls wait until a process is available again.
     /// </summary>
     private bool TryLearn(ProcessInstance idle)
     {

@@ -11,7 +11,8 @@ namespace Waverless.Processes.Original;
 internal sealed class OriginalProtocol : IProcessProtocol
 {
     /// <summary>
-    /// Expects only the app's name, because the library sends neither a secret nor its functions.
+    /// Returns a handshake that expects only the app's name. The original Waverless library sends
+    /// neither a secret nor a list of functions.
     /// </summary>
     public ProcessHandshake Expect(string app, AppManifest manifest) => new(app, null, [], false);
 

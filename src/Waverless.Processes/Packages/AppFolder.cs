@@ -120,7 +120,7 @@ internal sealed class AppFolder(string root)
         }
         catch (IOException) when (Directory.Exists(folder))
         {
-            // The same version was loaded concurrently. Its files are identical.
+            // A concurrent call has already unpacked the same app version, with identical files.
             Remove(temporary);
         }
     }

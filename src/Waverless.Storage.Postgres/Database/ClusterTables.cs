@@ -72,8 +72,8 @@ internal static class ClusterTables
         return (cluster.Name, cluster.Authority);
     }
 
-    // The statements that create the tables would wait for all running commits, even if the tables
-    // exist.
+    // Checked first, because the statements that create the tables wait for all running commits
+    // even if the tables already exist.
     private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         await using var find = PostgresLog.Command(connection, Schema.Exists);

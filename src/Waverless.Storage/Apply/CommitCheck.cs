@@ -20,18 +20,20 @@ internal sealed class CommitCheck(
     /// </summary>
     public const int RangeLookbackMax = 10_000;
 
-    /// <summary>Quota given by the last checked commit. Null if the commit has no quota.</summary>
+    /// <summary>
+    /// Storage quota that the last checked commit specifies. Null if it specifies none.
+    /// </summary>
     public Usage? Quota { get; private set; }
 
     /// <summary>
-    /// Maximum numbers of timers and delayed messages given by the last checked commit. Null if
-    /// unlimited.
+    /// Limits for the numbers of timers and delayed messages that the last checked commit
+    /// specifies. Null if it specifies none.
     /// </summary>
     public DeferredCounts? DeferredMax { get; private set; }
 
     /// <summary>
-    /// Whether the limit in <see cref="DeferredMax"/> protects disk space, so that exceeding it
-    /// counts as a full disk.
+    /// Whether a commit that exceeds <see cref="DeferredMax"/> is rejected as if the disk were
+    /// full. True if the purpose of the limit is to protect disk space.
     /// </summary>
     public bool IsReserve { get; private set; }
 
@@ -97,7 +99,7 @@ internal sealed class CommitCheck(
             : null;
     }
 
-    /// <summary>Stores the settings of an operation that later checks need.</summary>
+    /// <summary>Stores the parts of an operation that later checks need, such as a quota.</summary>
     private void Note(in CommitOperation o)
     {
         if (o.Tag == CommitTag.Quota)

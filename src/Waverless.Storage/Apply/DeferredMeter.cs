@@ -71,7 +71,8 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     }
 
     /// <summary>
-    /// Subtracts an event that is about to be removed, if it is a delayed message and still exists.
+    /// Decrements the count of delayed messages for an event that is about to be removed. Has no
+    /// effect unless the event is a delayed message that still exists.
     /// </summary>
     public void Removed(EventState from, ReadOnlySpan<byte> function, EventPosition position)
     {

@@ -16,7 +16,8 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// Functions that have ever had events, with the cursor of their ready events.
+    /// One record for each function that has ever had events. The record contains the position at
+    /// which reads of the function's ready events start.
     /// </summary>
     Functions = 4,
 

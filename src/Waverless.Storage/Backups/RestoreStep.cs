@@ -9,7 +9,7 @@ internal enum RestoreStep
     /// <summary>All files are copied and match the manifest.</summary>
     Copied,
 
-    /// <summary>The copy has its own identity and is flushed to disk.</summary>
+    /// <summary>The restored store has a new identity and is flushed to disk.</summary>
     Stamped,
 
     /// <summary>The restore is committed: the next open uses the new store.</summary>

@@ -9,7 +9,7 @@ namespace Waverless.Storage.Backups;
 /// </summary>
 internal static class RestoreSwap
 {
-    /// <summary>Commits the restore of a complete copy.</summary>
+    /// <summary>Commits a restore. All files of the backup must already be copied.</summary>
     public static void Decide(string store)
     {
         Directory.Move(BackupLayout.Restoring(store), BackupLayout.Restored(store));

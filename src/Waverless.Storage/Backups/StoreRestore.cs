@@ -70,7 +70,8 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
     }
 
     /// <summary>
-    /// Flushes all files to disk. RocksDB flushed only its log when the new identity was written.
+    /// Flushes all files to disk. When RocksDB writes the new identity of the store, it flushes
+    /// only its log.
     /// </summary>
     private static void FlushAll(string folder)
     {

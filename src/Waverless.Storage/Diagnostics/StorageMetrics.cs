@@ -111,7 +111,7 @@ internal sealed class StorageMetrics
     /// <summary>Returns the start timestamp of a write. 0 if no listener is attached.</summary>
     public long Begin() => _duration.Enabled ? _time.GetTimestamp() : 0;
 
-    /// <summary>Records the end of a write of a group of commits.</summary>
+    /// <summary>Records the metrics of a commit group after its write has ended.</summary>
     public void Wrote(long began, int bytes, bool isWritten)
     {
         if (began != 0)

@@ -46,7 +46,8 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
     public ValueTask<CommitResult> Task => new(this, _source.Version);
 
     /// <summary>
-    /// Claims the commit for a group. Returns false if the caller has cancelled it.
+    /// Claims the commit for the next group that is written. Returns false if the caller has
+    /// cancelled the commit.
     /// </summary>
     public bool TryTake()
     {

@@ -38,8 +38,8 @@ internal sealed class PartitionLog
     public bool KeepsScheduler => _source.KeepsScheduler;
 
     /// <summary>
-    /// Outcome of a group of commits that have changed nothing. The outcome is a rejection if their
-    /// results may depend on outdated data.
+    /// Outcome for a group of commits that wrote nothing. The commits are rejected if the local
+    /// copy of the partition may be outdated.
     /// </summary>
     public WriteOutcome ReadOutcome => _source.MayRead() ? WriteOutcome.Written : Unavailable();
 
@@ -108,7 +108,7 @@ internal sealed class PartitionLog
 
         if (!_context.Keyspace.Write(batch, sync: false).IsWritten)
         {
-            // The commit is durable in the log, but missing in this copy.
+            // The commit is durable in the log, but missing from the local copy of the partition.
             Lose(LogOutcome.Unknown);
         }
 
@@ -116,7 +116,9 @@ internal sealed class PartitionLog
         return WriteOutcome.Written;
     }
 
-    /// <summary>Converts the outcome of an append for the callers of the commits.</summary>
+    /// <summary>
+    /// Converts the outcome of a log append to the outcome that the committing callers receive.
+    /// </summary>
     public WriteOutcome OutcomeOf(LogOutcome outcome) =>
         outcome switch
         {
@@ -154,14 +156,18 @@ internal sealed class PartitionLog
     /// <summary>Stops a running checkpoint.</summary>
     public Task CloseAsync() => _checkpoint.CloseAsync();
 
-    /// <summary>Stops using the copy, because it is about to be deleted.</summary>
+    /// <summary>
+    /// Stops using the local copy of the partition, because the copy is about to be deleted.
+    /// </summary>
     public void Abandon()
     {
         _isLost = true;
         _ = _checkpoint.CloseAsync();
     }
 
-    /// <summary>Stops using the copy. The partition must be loaded again.</summary>
+    /// <summary>
+    /// Stops using the local copy of the partition. The partition must be loaded again.
+    /// </summary>
     public void Lose(LogOutcome outcome)
     {
         if (!_isLost)
@@ -172,7 +178,7 @@ internal sealed class PartitionLog
     }
 
     /// <summary>
-    /// Returns the outcome of commits to a partition whose copy can no longer be used.
+    /// Returns the rejection for commits to a partition whose local copy can no longer be used.
     /// </summary>
     public WriteOutcome Unavailable() =>
         new(

@@ -104,8 +104,8 @@ internal sealed class LokiSender : IDisposable
     }
 
     /// <summary>
-    /// Logs a failure to the other loggers, unless a failure was already logged since the last
-    /// successful request.
+    /// Reports a failed Loki request through the other logging providers, unless a failure was
+    /// already reported since the last successful request.
     /// </summary>
     private void TellOnce()
     {

@@ -5,7 +5,9 @@ using Waverless.Transport.Wires;
 
 namespace Waverless.Transport.Streams;
 
-/// <summary>A stream between nodes. It has its own channel, whose flow control it uses.</summary>
+/// <summary>
+/// A stream between two nodes. Each stream has its own channel, which provides flow control.
+/// </summary>
 internal sealed class NodeStream : TransportStream
 {
     private const int ReadBytes = 64 * 1024;
@@ -59,8 +61,8 @@ internal sealed class NodeStream : TransportStream
 
     public override ValueTask DisposeAsync()
     {
-        // A direction that was not completed is reset, so that the reader does not mistake partial
-        // data for the complete stream.
+        // Reset the input or output if it was not completed, so that the reader does not mistake
+        // partial data for the complete stream.
         _body.Close(
             (_ended & InputEnded) != 0,
             (_ended & OutputEnded) != 0,

@@ -3,14 +3,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Folder with a maximum size that only the current user can access. Each file is written under a
+/// A size-limited cache folder. Only the current user can access it. Each file is written under a
 /// temporary name, flushed to disk and then renamed, so that no incomplete files exist.
 /// </summary>
 internal sealed class CacheFolder(string path, long bytesMax, TimeProvider time)
 {
     internal const string Extension = ".cwasm";
 
-    /// <summary>Minimum interval between two updates of a file's last use.</summary>
+    /// <summary>Minimum interval between updates of a file's last-used time.</summary>
     private static readonly TimeSpan UseResolution = TimeSpan.FromMinutes(1);
 
     private const UnixFileMode Private =

@@ -10,7 +10,8 @@ namespace Waverless.AspNetCore.Management;
 /// </summary>
 internal static class LoopbackRules
 {
-    // The middleware for forwarded headers renames the headers that it has processed.
+    // Includes X-Original-, because the forwarded headers middleware renames the headers that it
+    // has processed.
     private static readonly string[] ProxyPrefixes = ["X-Forwarded-", "X-Original-"];
 
     private static readonly string[] ProxyHeaders =
@@ -40,8 +41,8 @@ internal static class LoopbackRules
     }
 
     /// <summary>
-    /// Returns the reason to refuse a request of a signed-in user. A page of another site can make
-    /// the browser send such a request with the user's cookies. Null if the request is allowed.
+    /// Returns the problem if a signed-in user's request comes from another site, otherwise null. A
+    /// page of another site can make the browser send requests with the user's cookies.
     /// </summary>
     public static Problem? RefuseSite(HttpRequest request)
     {
@@ -53,7 +54,8 @@ internal static class LoopbackRules
                 : CrossSite($"Sec-Fetch-Site is '{site}'; expected same-origin.");
         }
 
-        // Only the authority is compared: behind a proxy that ends TLS, the schemes differ.
+        // Only the host and port are compared, because the schemes differ behind a proxy that
+        // terminates TLS.
         var origin = request.Headers.Origin.ToString();
         return
             origin.Length == 0
@@ -98,9 +100,8 @@ internal static class LoopbackRules
         );
 
     /// <summary>
-    /// Returns whether the request was made on this machine. A request through a local proxy does
-    /// not count. It is recognized by a forwarding header, or by a Host header that contains the
-    /// public name of the host.
+    /// Returns whether the request was made on this machine. Returns false for a request through a
+    /// local proxy, which has a forwarding header or a public host name in its Host header.
     /// </summary>
     public static bool IsLocal(HttpRequest request) =>
         IsLoopbackHost(request.Host.Host) && IsDirect(request);

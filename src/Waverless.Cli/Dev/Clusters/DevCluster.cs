@@ -99,14 +99,15 @@ internal sealed class DevCluster : IDevNodes
             await node.OrderAsync(ChildNode.Serve, ct);
         }
 
-        // A restarted node loads the apps from its data.
+        // A restarted node does not wait for a deployment, because its data folder already contains
+        // the apps.
         for (var index = 0; index < _settings.Length; index++)
         {
             _settings[index] = _settings[index] with { AwaitsApps = false };
         }
     }
 
-    /// <summary>Returns the state of a node as a short text.</summary>
+    /// <summary>Returns the state of a node for display, such as "running" or "paused".</summary>
     public string StateOf(int node) =>
         _nodes[node - 1] is not { IsRunning: true } process ? "stopped"
         : process.IsPaused ? "paused"

@@ -1,6 +1,6 @@
 namespace Waverless.Cli.Experiments.Networks;
 
-/// <summary>Methods that limit the network between nodes.</summary>
+/// <summary>Ways to simulate a slow network between nodes.</summary>
 internal enum NetworkKind
 {
     /// <summary>Network namespaces and Linux traffic control.</summary>

@@ -13,7 +13,7 @@ internal sealed class MemberTable(NodeId self, Random random)
 
     public IReadOnlyList<MemberEntry> All => _shuffled;
 
-    /// <summary>Number of other members that may respond.</summary>
+    /// <summary>Number of other members that are alive or suspected.</summary>
     public int Present { get; private set; }
 
     public bool TryGet(NodeId id, [NotNullWhen(true)] out MemberEntry? entry) =>

@@ -47,7 +47,7 @@ internal sealed class ClusterDeparture(
 
             if (homes.Map.SharesOf(node) == 0 && !IsPresent(node))
             {
-                // The node is down, so it cannot report the end of its departure itself.
+                // The leaving node is down and cannot mark itself as left, so this node does that.
                 await TryChangeAsync(node, State.Leaving, State.Left, ct);
             }
 
@@ -115,13 +115,14 @@ internal sealed class ClusterDeparture(
         AskAsync(async () => (await FindAsync(node, ct)).Entry.State);
 
     /// <summary>
-    /// Changes the state of a node. Returns false if a record was changed at the same time.
+    /// Changes the state of a node. Returns false if a concurrent change of a member record
+    /// prevented the update.
     /// </summary>
     private Task<bool> TryChangeAsync(NodeId node, State from, State to, CancellationToken ct) =>
         AskAsync(async () =>
         {
-            // The commit also checks that another worker's record is unchanged, so that the last two
-            // workers cannot leave at the same time.
+            // The last two workers must not leave at the same time. The commit therefore requires
+            // that the record of another worker in service is unchanged.
             (NodeId, ulong)? other = to == State.Leaving ? await FindOtherAsync(node, ct) : null;
             var (entry, number) = await FindAsync(node, ct);
             if (entry.State != from)

@@ -129,8 +129,8 @@ internal sealed class CapabilitySet
         if (QualifiedKey.TrySplit(to, out var toApp, out var rest) && toApp.SequenceEqual(app))
         {
             to = rest;
-            // The end of a range is exclusive, so a range that ends at the app's first key is
-            // empty.
+            // The end of a range is exclusive, so a range that ends at '@app/' contains none of the
+            // app's keys.
             return !rest.IsEmpty;
         }
 
@@ -168,8 +168,8 @@ internal sealed class CapabilitySet
             return $"a key of a declared pattern: {Declared(_ => true)}{Hint(app, rest)}";
         }
 
-        // If the function declares all requested operations, access was denied because the other
-        // app does not share them.
+        // If the function declares all requested operations, access was denied because the app that
+        // owns the key does not share it for these operations.
         var declared = near.Aggregate(KeyOperations.None, (all, grant) => all | grant.Operations);
         return (operations & ~declared) == 0
             ? $"the other app to share this under 'shares' with {_function.App}"

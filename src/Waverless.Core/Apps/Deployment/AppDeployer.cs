@@ -150,7 +150,10 @@ internal sealed class AppDeployer(
         }
     }
 
-    /// <summary>Unloads the tried version of an app that will not be deployed.</summary>
+    /// <summary>
+    /// Unloads the version that <see cref="TryAsync"/> has loaded for an app. Called if that
+    /// version will not be deployed.
+    /// </summary>
     public void Forget(string app) => Discard(_tried.Take(app));
 
     /// <summary>
@@ -251,8 +254,8 @@ internal sealed class AppDeployer(
     {
         try
         {
-            // Checked again, because the app may have stored its first data while the version was
-            // loaded.
+            // Check the app's data again, because the app may have stored its first data while the
+            // new version was loading.
             await Data.CheckAsync(version.Package.Manifest, current?.Manifest, isTrial: false, ct);
             var app = new DeployedApp(version, loaded, loader.FindManifest, time);
             prepare?.Invoke();

@@ -50,7 +50,7 @@ internal sealed class DeployedFunction
     public byte[] Utf8Address { get; }
 
     /// <summary>
-    /// Key access of the function, based on the keys that other apps currently share.
+    /// The function's permissions for keys, including the keys that other apps currently share.
     /// </summary>
     public CapabilitySet Capabilities { get; private set; }
 

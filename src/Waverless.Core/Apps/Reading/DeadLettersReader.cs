@@ -3,12 +3,15 @@ using System.Collections.Immutable;
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Reads the list of functions whose dead letters start a function. Functions of other apps are not
-/// possible, because dead letters contain data of their app.
+/// Reads a dead-letter trigger, which lists the functions whose dead letters it handles. The listed
+/// functions must belong to the same app, because dead letters contain the app's data.
 /// </summary>
 internal static class DeadLettersReader
 {
-    /// <summary>Returns the functions. Empty for all functions of the app, null for none.</summary>
+    /// <summary>
+    /// Returns the functions that a dead-letter trigger lists. Empty means all functions of the
+    /// app. Null if there is no trigger.
+    /// </summary>
     public static ImmutableArray<FunctionAddress>? Read(ManifestContext context, YamlEntry? entry)
     {
         if (entry is null)

@@ -1,8 +1,8 @@
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Checks that the partition of a key does not depend on the function that uses it. If two grants
-/// of an app can match the same key, only one of them may determine its partition.
+/// Checks that the partition of a key does not depend on the function that uses it. If two key patterns
+/// of an app can match the same key, only one of the patterns may determine the key's partition.
 /// </summary>
 internal static class PartitionRules
 {

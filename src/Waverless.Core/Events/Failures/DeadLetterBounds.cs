@@ -7,8 +7,8 @@ internal sealed record DeadLetterBounds
     public const long PerAppBytesMaxDefault = 1L << 30;
 
     /// <summary>
-    /// Minimum size in bytes with which a dead letter is counted. Even an empty dead letter needs
-    /// memory and table entries.
+    /// A dead letter counts as at least this many bytes toward the size limit, because even an
+    /// empty dead letter needs memory and table entries.
     /// </summary>
     public const int LetterBytesMin = 1_024;
 

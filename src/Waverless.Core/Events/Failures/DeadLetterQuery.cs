@@ -37,9 +37,7 @@ public sealed record DeadLetterQuery
     /// <summary>Maximum number of results, from 1 to 1,000. Default: 100.</summary>
     public int Limit { get; init; } = 100;
 
-    /// <summary>
-    /// Whether the payloads are not needed. Other nodes then send pages without them.
-    /// </summary>
+    /// <summary>Whether other nodes omit the payloads from the dead letters that they return.</summary>
     internal bool WithoutPayload { get; init; }
 
     internal bool Covers(PartitionId partition) => App is null || App == partition.App;

@@ -319,7 +319,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     }
 
     /// <summary>
-    /// Returns the record for the replay: without failed attempts and without the former cascade.
+    /// Returns the event record for replaying a dead letter. The attempt count and the cascade are reset.
     /// </summary>
     private static EventRecord Fresh(DeadLetter letter) =>
         letter.Record with

@@ -22,8 +22,9 @@ internal sealed class FunctionLane : IDisposable
     private const int LookOutsMax = 100;
 
     /// <summary>
-    /// Minimum idle time of the lane for a drain to start while the commit of its event is still being
-    /// written. After a shorter idle time, the threads are still awake and need no head start.
+    /// If the lane has been idle for at least this long, a processing loop starts while the commit
+    /// of the next event is still being written. After a shorter idle time, the threads are still
+    /// awake and need no head start.
     /// </summary>
     private static readonly TimeSpan AsleepAfter = TimeSpan.FromMilliseconds(0.5);
 
@@ -84,7 +85,7 @@ internal sealed class FunctionLane : IDisposable
 
     /// <summary>
     /// Prepares the lane for an event whose commit is about to be written. If the lane has been
-    /// idle for a while, a drain starts during the write and briefly polls for the event.
+    /// idle for a while, a processing loop starts during the write and briefly polls for the event.
     /// </summary>
     public void Anticipate()
     {
@@ -215,8 +216,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Takes the next event or batch of events for a drain. Returns false and ends the drain if there
-    /// is none.
+    /// Takes the next event or batch of events for a processing loop. If there is none, returns
+    /// false, and the loop must end.
     /// </summary>
     public bool TryTake(
         [NotNullWhen(true)] out PendingEvent? pending,
@@ -289,7 +290,7 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Schedules an event for its due time, or registers the event if it is parked.
+    /// Schedules an event for its due time. A parked event is added to the node's parked events instead.
     /// </summary>
     public void WaitUntilDue(PendingEvent pending, long dueMs)
     {
@@ -318,7 +319,7 @@ internal sealed class FunctionLane : IDisposable
         Go(wake, read);
     }
 
-    /// <summary>Passes the ordering keys of a finished batch to the next events.</summary>
+    /// <summary>Releases a finished batch's ordering keys, so that later events can run.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
         bool wake;
@@ -388,8 +389,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Adds the positions of the first remaining ready records to a commit, so that later reads
-    /// start there.
+    /// Adds cursors to a commit. A cursor is a position below which the function has no ready
+    /// events, so later reads can start there.
     /// </summary>
     public void AddCursors(Commit commit)
     {
@@ -400,7 +401,7 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Starts a drain for each ready event, so that a slow event does not delay the others.
+    /// Starts a processing loop for each ready event, so that a slow event does not delay the others.
     /// </summary>
     public void Wake()
     {
@@ -430,8 +431,8 @@ internal sealed class FunctionLane : IDisposable
         Wake();
     }
 
-    /// <summary>Returns whether another drain is needed. If so, counts it as running.</summary>
-    /// <param name="returning">Number of drains that are about to take their next event.</param>
+    /// <summary>Returns whether another processing loop is needed. If so, counts the new loop.</summary>
+    /// <param name="returning">Number of loops that are about to take their next event.</param>
     private bool NeedsDrain(int returning)
     {
         var open = _queue.ReadyCount - returning - (_isLookingOut ? 1 : 0);

@@ -151,10 +151,15 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     private static (long, byte, ulong, int) Order(EventPosition position) =>
         (position.DueMs, position.Priority, position.Revision, position.Ordinal);
 
-    /// <summary>Returns whether the next read from disk includes a position.</summary>
+    /// <summary>
+    /// Returns whether a position comes after the point at which the next read from disk starts.
+    /// </summary>
     private bool IsBehind(EventPosition position) => Order(position).CompareTo(Order(_floor)) > 0;
 
-    /// <summary>Ensures that a read starts at the given time or earlier.</summary>
+    /// <summary>
+    /// Schedules the next read of delayed messages for the given time, unless an earlier read is
+    /// already scheduled.
+    /// </summary>
     private void WaitUntil(long dueMs)
     {
         if (_disposed || dueMs >= _nextMs)

@@ -209,7 +209,8 @@ internal sealed class EventMetrics
     }
 
     /// <summary>
-    /// Returns the count in each app's fullest partition, because the limits apply per partition.
+    /// Returns the highest value of <paramref name="count"/> among each app's partitions, because
+    /// the limits apply per partition.
     /// </summary>
     private IEnumerable<Measurement<long>> Deferred(
         IStorageEngine engine,

@@ -193,7 +193,8 @@ internal sealed partial class EventSettlement(
                 continue;
             }
 
-            // Return the later events first: settling this event can pass its ordering key to them.
+            // Put the later events back into the lane first, because settling this event can
+            // release the ordering key that they wait for.
             lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
             var failure = InvocationResult.Fail(
                 InvocationStatus.Failed,
@@ -370,7 +371,7 @@ internal sealed partial class EventSettlement(
                 lane.Release(pending);
                 return false;
             default:
-                // The stored record is unchanged, so the event runs again.
+                // The commit failed and left the event's record unchanged, so the event must run again.
                 Postpone(lane, pending, BookkeepingPause);
                 return false;
         }

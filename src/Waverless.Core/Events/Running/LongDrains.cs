@@ -2,7 +2,8 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Limits the number of guest threads that long-running functions hold, so that short functions
-/// always have free threads. Drains that exceed the limit wait for a thread. Thread-safe.
+/// always have free threads. Event processing loops (drains) that exceed the limit wait for a
+/// thread. Thread-safe.
 /// </summary>
 internal sealed class LongDrains(int max)
 {
@@ -10,10 +11,10 @@ internal sealed class LongDrains(int max)
     private readonly Queue<FunctionLane> _waiting = new();
     private int _running;
 
-    /// <summary>Number of drains that hold a thread.</summary>
+    /// <summary>Number of event processing loops that hold a thread.</summary>
     public int Running => Volatile.Read(ref _running);
 
-    /// <summary>Number of drains that wait for a thread.</summary>
+    /// <summary>Number of event processing loops that wait for a thread.</summary>
     public int Waiting
     {
         get
@@ -25,7 +26,9 @@ internal sealed class LongDrains(int max)
         }
     }
 
-    /// <summary>Returns whether a drain may use a thread. Otherwise the drain is queued.</summary>
+    /// <summary>
+    /// Returns whether a lane may use a thread now. If not, the lane is queued until a thread is free.
+    /// </summary>
     public bool TryEnter(FunctionLane lane)
     {
         lock (_lock)
@@ -42,8 +45,8 @@ internal sealed class LongDrains(int max)
     }
 
     /// <summary>
-    /// Releases the thread of a drain. Returns the lane that may use the thread next. Null if no
-    /// lane is waiting.
+    /// Releases the thread of an event processing loop. Returns the lane that may use the thread
+    /// next, or null if no lane is waiting.
     /// </summary>
     public FunctionLane? Exit()
     {

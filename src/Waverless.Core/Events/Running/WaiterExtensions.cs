@@ -3,9 +3,9 @@ using Waverless.Concurrency;
 namespace Waverless.Events;
 
 /// <summary>
-/// Allows the same code to run on guest threads and on the scheduler. With a waiter, <c>On</c>
-/// blocks until the call has ended, so that the caller continues on the same guest thread. Without
-/// a waiter, <c>On</c> returns the call, and the caller awaits it.
+/// Allows the same code to run on guest threads and on the scheduler. With a <see cref="ThreadWaiter"/>,
+/// <c>On</c> blocks until the task has completed, so that the caller continues on the same guest thread.
+/// If the waiter is null, <c>On</c> returns the task for the caller to await.
 /// </summary>
 internal static class WaiterExtensions
 {

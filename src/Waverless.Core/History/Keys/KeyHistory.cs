@@ -52,8 +52,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
             };
         }
 
-        // The change log contains no change up to the requested time, so the value is older than
-        // the log.
+        // The change log has no change of the key up to the requested time. The current value may
+        // still apply if it was written before the log begins.
         if (
             now.Found
             && now.Number <= found.Floor
@@ -70,8 +70,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
     }
 
     /// <summary>
-    /// Creates the result for a value. The content of a past blob is not available, because its
-    /// chunks are deleted when the key changes.
+    /// Converts a stored value to a <see cref="PastValue"/>. The content of a past blob is not
+    /// available, because its chunks are deleted when the key changes.
     /// </summary>
     private static PastValue Of(ulong number, ReadOnlySpan<byte> value) =>
         BlobDescriptor.Decode(value) is null

@@ -2,12 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace Waverless.History;
 
-/// <summary>Searches for the entries of one page. Use a new instance for each search.</summary>
+/// <summary>
+/// Searches the invocation history for one page of entries. Use a new instance for each search.
+/// </summary>
 internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
 {
     /// <summary>
-    /// Maximum difference in microseconds between the end times of two records that are stored in
-    /// the wrong order. This happens if a thread is delayed before its record is stored.
+    /// Maximum difference in microseconds between the end times of two records that are stored out
+    /// of order. Records get out of order if a thread is delayed before it stores its record.
     /// </summary>
     private const long DisorderMicros = 1_000_000;
 

@@ -10,7 +10,8 @@ namespace Waverless.History;
 internal static class HistoryJson
 {
     /// <summary>
-    /// Name of the property that lists are sorted by and that marks the start of the next page.
+    /// Name of the cursor property. Lists are sorted by the cursor, and the next page starts after
+    /// the last cursor of the current page.
     /// </summary>
     public const string Cursor = "cursor";
 
@@ -52,7 +53,7 @@ internal static class HistoryJson
         json.WriteNumber("logLines", entry.Lines.Count);
     }
 
-    /// <summary>Writes the additional properties of a single entry.</summary>
+    /// <summary>Writes the details of an entry that lists omit, such as its input and output.</summary>
     public static void WriteDetails(Utf8JsonWriter json, HistoryEntry entry)
     {
         json.WriteBoolean("redacted", entry.IsRedacted);
@@ -149,7 +150,7 @@ internal static class HistoryJson
     }
 
     /// <summary>
-    /// Returns truncated text without the incomplete character at its end.
+    /// Removes the incomplete character, if any, from the end of truncated UTF-8 text.
     /// </summary>
     private static ReadOnlySpan<byte> Whole(ReadOnlySpan<byte> bytes)
     {

@@ -6,9 +6,10 @@ using Waverless.Kv;
 namespace Waverless.Invocations.Idempotency;
 
 /// <summary>
-/// Runs calls with idempotency keys. The first call with a key runs. Concurrent calls with the same
-/// key wait for it, and all later calls receive its response. The call's own commit contains the
-/// record, so a call that failed without a commit leaves no record, even after a crash.
+/// Runs calls with idempotency keys. Only the first call with a key runs the function. Concurrent
+/// calls with the same key wait for the first call, and all later calls receive its response. The
+/// idempotency record is part of the call's own commit, so a call that failed without a commit
+/// leaves no record, even after a crash.
 /// </summary>
 internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 {
@@ -18,7 +19,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
     /// <param name="function">Function that is called.</param>
     /// <param name="request">Idempotency key and payload.</param>
     /// <param name="deadline">Deadline for waiting for another call.</param>
-    /// <param name="run">Runs the function and adds the record to its commit.</param>
+    /// <param name="run">Runs the function and adds the idempotency record to its commit.</param>
     /// <param name="ct">Cancelled when the caller disconnects.</param>
     public ValueTask<InvocationResult> RunAsync(
         DeployedFunction function,

@@ -121,8 +121,8 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
             case JsonValueKind.Object:
                 writer.WriteStartObject();
 
-                // OrderBy is stable, so members with the same name keep their order, which is
-                // significant.
+                // The order of members with the same name is significant. OrderBy is stable and
+                // preserves that order.
                 foreach (
                     var member in value
                         .EnumerateObject()

@@ -8,8 +8,8 @@ internal sealed partial class InvocationHost : IJobHost
     private JobProgress? _progress;
 
     /// <summary>
-    /// Tag of the job whose status must be committed together with the completion of its event. Null
-    /// if there is none.
+    /// Identifies the job whose status must be committed together with the completion of the
+    /// invocation's event. Null if there is no such job.
     /// </summary>
     private JobTag? EndedJob => Call.Window?.Succeeded(0) != false ? JobTag.Of(Call.Event) : null;
 

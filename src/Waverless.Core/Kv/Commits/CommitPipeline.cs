@@ -153,8 +153,8 @@ internal sealed class CommitPipeline(
     ) => system.CommitAsync(partition, commit, ct);
 
     /// <summary>
-    /// Commits for another node, which has already checked the commit and added its events. The
-    /// store time comes from this node's clock.
+    /// Applies a commit that another node has forwarded. That node has already checked the commit
+    /// and added its events. The store time comes from this node's clock.
     /// </summary>
     public ValueTask<CommitResult> CommitForwardedAsync(
         PartitionId partition,
@@ -328,8 +328,8 @@ internal sealed class CommitPipeline(
                 return tooLarge;
             }
 
-            // The start key of a range does not determine the partition, because the range may have been
-            // read from another one.
+            // Skip range conditions: the start key of a range may map to a different partition than
+            // the one that was scanned.
             if (operation.Tag == CommitTag.RequireRangeUnchanged)
             {
                 continue;

@@ -98,7 +98,7 @@ public enum CommitTag : byte
     Bury = 50,
 
     /// <summary>
-    /// Deletes the record of an event in the outbox that the target has accepted.
+    /// Deletes an event from the outbox after the target partition has accepted the event.
     /// </summary>
     Sent = 51,
 
@@ -108,8 +108,8 @@ public enum CommitTag : byte
     Cursor = 52,
 
     /// <summary>
-    /// Removes the values of <c>Key</c> and of its index entries from the change log, for the commits
-    /// after revision <c>Number</c> up to revision <c>Position.Revision</c>.
+    /// Erases past values of <c>Key</c> and its index entries from the change log. Applies to the
+    /// commits after revision <c>Number</c>, up to revision <c>Position.Revision</c>.
     /// </summary>
     Forget = 53,
 }

@@ -1,13 +1,13 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Connects the commit pipeline with the event queues: provides the waiting completions and receives
-/// early notice of new events.
+/// Connects the commit pipeline with the event queues. Provides the event completions that are not
+/// stored yet, and is notified before new events are written.
 /// </summary>
 internal interface ICompletionSource
 {
     /// <summary>
-    /// Adds the waiting completions of a partition to a commit, so that they need no separate
+    /// Adds a partition's unwritten event completions to a commit, so that they need no separate
     /// write. Returns null if there are none.
     /// </summary>
     ICompletions? TakeInto(Commit commit, PartitionId partition);

@@ -46,7 +46,8 @@ internal interface ISharedLog
     );
 
     /// <summary>
-    /// Writes changed records to the checkpoint and deletes the log entries that it replaces.
+    /// Writes changed records to the checkpoint, and deletes the log entries that the checkpoint
+    /// now covers.
     /// </summary>
     /// <param name="head">The partition, as it was opened.</param>
     /// <param name="revision">Revision of the checkpoint.</param>
@@ -103,7 +104,7 @@ internal enum LogOutcome
 /// <summary>A partition in the shared log, as its owner has opened it.</summary>
 /// <param name="Partition">Id of the partition.</param>
 /// <param name="Id">Number of the partition in the database.</param>
-/// <param name="Epoch">Number of the ownership. Increases whenever the owner changes.</param>
+/// <param name="Epoch">Counter that increases whenever the partition's owner changes.</param>
 /// <param name="Incarnation">Incarnation of the partition's revisions.</param>
 /// <param name="Revision">Revision of the newest entry.</param>
 internal sealed record LogHead(

@@ -41,11 +41,11 @@ internal sealed class MemoryTransport(
 
     public bool IsHung { get; private set; }
 
-    /// <summary>Number of times that the node has resumed after it was suspended.</summary>
+    /// <summary>Number of times that the node has resumed after a simulated hang.</summary>
     public int Silence { get; private set; }
 
     /// <summary>
-    /// Whether the other nodes have closed their connections to this silent node.
+    /// Whether the other nodes have closed their connections to this node because it stopped responding.
     /// </summary>
     public bool IsUnheard { get; set; }
 
@@ -269,8 +269,8 @@ internal sealed class MemoryTransport(
 
         foreach (var served in _served.Where(served => served.Request.From.Local.Id == peer))
         {
-            // The reset reaches this node with the delay of the network, whereas the sender detects
-            // it immediately.
+            // The node that sent the request detects the connection reset immediately. This node
+            // detects the reset only after the network delay.
             var packet = new MemoryPacket(served.Request.From, this, 0) { IsLast = true };
             network.Carry(packet, served.Cancel);
         }
@@ -279,7 +279,7 @@ internal sealed class MemoryTransport(
     }
 
     /// <summary>
-    /// Ends all requests and streams. A silent close does not notify other nodes.
+    /// Ends all requests and streams. Notifies other nodes unless <paramref name="silently"/> is true.
     /// </summary>
     public void Close(bool silently)
     {

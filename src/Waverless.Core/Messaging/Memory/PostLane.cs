@@ -41,7 +41,9 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
         return waiter.Task;
     }
 
-    /// <summary>Takes a queue slot without waiting. Used for the duplicate of a one-way message.</summary>
+    /// <summary>
+    /// Takes a queue slot without waiting. Used when the simulated network duplicates a one-way message.
+    /// </summary>
     public void EnterAgain() => _onTheWay++;
 
     /// <summary>Releases a queue slot after a one-way message was handled, lost or cancelled.</summary>

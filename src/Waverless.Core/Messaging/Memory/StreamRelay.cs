@@ -93,7 +93,9 @@ internal sealed class StreamRelay
         return !read.IsCompleted && !flush.IsCompleted;
     }
 
-    /// <summary>Waits until bytes have arrived. Lost bytes are sent again.</summary>
+    /// <summary>
+    /// Waits until the simulated network has delivered the bytes, and sends them again if they are lost.
+    /// </summary>
     private async Task TravelAsync(byte[] bytes)
     {
         var network = _from.Network;

@@ -13,8 +13,8 @@ internal sealed class Edge(ulong target, ulong app)
     public ulong App => app;
 
     /// <summary>
-    /// Time from the start of the function to the trigger in microseconds. Contains one value for
-    /// each trigger.
+    /// Microseconds from the start of the function until it triggers the target function. Contains
+    /// one value for each time that the target was triggered.
     /// </summary>
     public Series Delay { get; } = new();
 }

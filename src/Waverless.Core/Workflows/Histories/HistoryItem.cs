@@ -51,7 +51,8 @@ internal enum HistoryKind : byte
     Cancelled = 38,
 
     /// <summary>
-    /// Cancellation of a workflow whose code does not match its history. It replaces the rest of the history.
+    /// Cancellation of a workflow whose code does not match its history. This item replaces the
+    /// rest of the history.
     /// </summary>
     Abandoned = 39,
 }
@@ -65,8 +66,8 @@ internal enum HistoryKind : byte
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 {
     /// <summary>
-    /// Value of <see cref="Type"/> for an event that the code could not read, and for a call that could not
-    /// be sent. The data of such a call is the error.
+    /// Value of <see cref="Type"/> for an event that the workflow could not read, and for a call
+    /// that could not be sent. For a call, <see cref="Data"/> contains the error.
     /// </summary>
     public const string Refused = "/refused";
 

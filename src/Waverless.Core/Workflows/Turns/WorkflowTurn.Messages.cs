@@ -96,8 +96,8 @@ internal sealed partial class WorkflowTurn
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
-                // Commits only the batch. The history records are not written yet, because they lack the
-                // inputs that are still to be delivered.
+                // Commit only the batch. The history records are written later, after the remaining
+                // inputs have been delivered and added to the history.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }

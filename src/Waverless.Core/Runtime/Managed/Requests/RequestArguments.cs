@@ -5,8 +5,8 @@ using Waverless.Invocations;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// Binds the parameters of a delegate that receive a route value, or whose attribute names a part of
-/// the request. Collects what the function reads.
+/// Binds delegate parameters to parts of an HTTP request, based on the route or on the parameter's
+/// attribute. Also records which parts of the request the function reads.
 /// </summary>
 [RequiresUnreferencedCode(DelegateBinding.Reflects)]
 [RequiresDynamicCode(DelegateBinding.Reflects)]
@@ -42,7 +42,7 @@ internal sealed class RequestArguments
     /// <summary>Whether a parameter is read from the query string.</summary>
     public bool ReadsQuery { get; private set; }
 
-    /// <summary>Headers and user that the parameters receive.</summary>
+    /// <summary>The request headers that the parameters need, and whether they need the user.</summary>
     public RequestNeeds Needs => new([.. _headers], _readsUser);
 
     /// <summary>
