@@ -29,7 +29,7 @@ internal static partial class PostgresLogMessages
         long expected
     );
 
-    [LoggerMessage(4502, LogLevel.Warning, "The host waits for the database. {Reason}")]
+    [LoggerMessage(4502, LogLevel.Warning, "The host is waiting for the database. {Reason}")]
     public static partial void Waiting(ILogger logger, string reason);
 
     [LoggerMessage(

@@ -13,7 +13,7 @@ internal static class JoinTokenCommand
     {
         var lifetime = Durations.Option(
             "--lifetime",
-            "The validity of the token, up to 7d. Default: 1h"
+            "How long the token is valid, up to 7d. Default: 1h"
         );
         return new ToolCommand(
             "join-token",

@@ -52,7 +52,7 @@ internal static class ExperimentsCommand
 
     private static readonly Option<FunctionKind[]> Kinds = new("--runtime")
     {
-        Description = "Only this runtime, and without --only no other part. May be repeated",
+        Description = "Only this runtime. May be repeated. --only then defaults to 'runtimes'",
     };
 
     private static readonly Option<string?> Out = new("--out")

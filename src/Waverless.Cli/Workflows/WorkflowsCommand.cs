@@ -98,7 +98,7 @@ internal static class WorkflowsCommand
     {
         var id = new Option<string?>("--id")
         {
-            Description = "The id. A workflow that exists is not started again",
+            Description = "The workflow id. If the id exists, no new workflow starts",
             HelpName = "TEXT",
         };
         return new ToolCommand(
@@ -195,7 +195,7 @@ internal static class WorkflowsCommand
     {
         var step = new Option<long?>("--step")
         {
-            Description = "The first step to run again, from 'show'. 0 for the start",
+            Description = "The first step to run again, as numbered by 'show'. 0 runs all steps",
             HelpName = "NUMBER",
         };
         return new ToolCommand(

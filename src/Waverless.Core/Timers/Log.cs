@@ -104,7 +104,7 @@ internal static partial class Log
     [LoggerMessage(
         1611,
         LogLevel.Warning,
-        "The store rejected the correction of timers in {Partition}: {Reason}"
+        "The store rejected a clock correction for the timers in {Partition}: {Reason}"
     )]
     public static partial void ClockNoteRefused(
         ILogger logger,
@@ -116,7 +116,7 @@ internal static partial class Log
         1612,
         LogLevel.Warning,
         "Timers or events wait for the function '{Function}', which does not exist. If it was renamed, "
-            + "add this name to 'FormerNames' of the function. Otherwise, deploy it again or delete them."
+            + "add this name to its 'FormerNames'. Otherwise, redeploy it or delete its timers and events."
     )]
     public static partial void FunctionMissing(ILogger logger, FunctionAddress function);
 }

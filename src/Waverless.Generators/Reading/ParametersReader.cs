@@ -201,7 +201,7 @@ internal sealed class ParametersReader(
                 Rules.KeyWithoutTrigger,
                 parameter,
                 parameter.Name,
-                "is JSON, but the function has only key events, whose payload is the key; "
+                "is JSON, but only key events start the function, and their payload is the key; "
                     + "use FunctionContext.GetJsonAsync to read the value"
             );
         }

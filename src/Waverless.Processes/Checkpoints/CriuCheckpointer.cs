@@ -93,7 +93,7 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
             // CRIU injects code into the process and was killed before it could remove that code,
             // so the process is no longer safe to use.
             throw new CheckpointException(
-                $"CRIU did not create it within {patience}.",
+                $"CRIU did not create the checkpoint within {patience}.",
                 isProcessSound: false
             );
         }

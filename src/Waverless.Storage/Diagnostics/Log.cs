@@ -37,7 +37,7 @@ internal static partial class Log
     [LoggerMessage(
         2004,
         LogLevel.Warning,
-        "{Count} ended invocations could not be written to the history."
+        "{Count} finished invocations could not be written to the history."
     )]
     public static partial void HistoryNotWritten(ILogger logger, Exception e, int count);
 

@@ -48,7 +48,7 @@ internal sealed class StorageMetrics
         _groups = _meter.CreateHistogram(
             "waverless.storage.group.size",
             "{commit}",
-            "Commits that are written together.",
+            "Number of commits per write.",
             tags: null,
             new InstrumentAdvice<int> { HistogramBucketBoundaries = [1, 2, 4, 8, 16, 64, 256] }
         );

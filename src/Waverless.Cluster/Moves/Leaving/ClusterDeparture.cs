@@ -97,7 +97,7 @@ internal sealed class ClusterDeparture(
                 throw new LeaveException(
                     LeaveError.Away,
                     $"Node {node} is down and owns {homes.Map.SharesOf(node)} of {Shards.Count} "
-                        + "shards. Start the node, and then let it leave."
+                        + "shards. Start the node, and then drain it again."
                 );
             }
 
@@ -145,7 +145,7 @@ internal sealed class ClusterDeparture(
         throw known.Count == 0
             ? new LeaveException(
                 LeaveError.Unavailable,
-                "The cluster has no nodes in service yet. It waits for their first start."
+                "The cluster has no nodes in service yet. Wait until its nodes have started."
             )
             : new LeaveException(
                 LeaveError.UnknownNode,

@@ -35,7 +35,7 @@ internal static class PartitionRules
                         rules[i].Line,
                         1,
                         $"Keys of '{rules[i].Pattern}' can also match '{rules[j].Pattern}' in "
-                            + $"line {rules[j].Line}, which assigns them to another partition",
+                            + $"line {rules[j].Line}, which assigns those keys to another partition",
                         "only one partition rule for each key"
                     );
                 }

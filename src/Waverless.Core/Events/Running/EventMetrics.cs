@@ -132,13 +132,13 @@ internal sealed class EventMetrics
                     Math.Max
                 ),
             "By",
-            "Size of the events in memory, for the fullest lane."
+            "Size of the events in memory, for the function and partition with the most."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.LongDrains,
             () => new[] { State("running", drains.Running), State("waiting", drains.Waiting) },
             "{drain}",
-            "Lanes of long-running functions that use a thread or wait for one."
+            "Processing loops that use or wait for a thread to run long-running functions."
         );
     }
 
