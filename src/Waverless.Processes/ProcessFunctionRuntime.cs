@@ -207,7 +207,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
             }
         }
 
-        // Starts the test early, so that its result is known when the first process starts.
+        // Test CRIU now, so that the result is known when the first process starts.
         _ = _criu.ProbeAsync();
         return _criu;
     }
@@ -245,8 +245,8 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     }
 
     /// <summary>
-    /// Returns the provider of files that speed up starts without a checkpoint. Null if the artifact
-    /// type has no such files.
+    /// Returns the provider of cached files, such as compiled scripts, that speed up process starts
+    /// when no checkpoint is used. Null if the artifact type has no such files.
     /// </summary>
     private StartFileProvider? Learned(StartPlan plan, AppPackage package, StartFolder starts)
     {

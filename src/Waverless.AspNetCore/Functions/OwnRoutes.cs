@@ -105,7 +105,8 @@ internal static class OwnRoutes
                 ]);
         }
 
-        // The order lets the host's own endpoints with the same path handle the other HTTP methods.
+        // This endpoint rejects all other HTTP methods. Order 1 gives it a lower priority than the
+        // host's own endpoints with the same path, so those can still handle these methods.
         routes
             .Map(pattern, context => FunctionMethods.RefuseAsync(context, same))
             .WithOrder(1)

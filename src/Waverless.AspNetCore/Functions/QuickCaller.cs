@@ -5,9 +5,9 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// A reusable cancellation token for HTTP calls, most of which end immediately. The server's own
-/// token would have to be allocated for each request. The token is also cancelled when a stopping
-/// host no longer waits for running calls.
+/// Provides a reusable cancellation token for HTTP calls. Most calls end immediately, and using the web
+/// server's token would cost an allocation for each request. The reusable token is also cancelled when
+/// a stopping host no longer waits for running calls.
 /// </summary>
 [SuppressMessage(
     "Design",
@@ -29,7 +29,8 @@ internal sealed class QuickCaller : IQuickCaller
     public CancellationToken Token => _source.Token;
 
     /// <summary>
-    /// Returns an object for one call. An object from an earlier call is reused if possible.
+    /// Returns a <see cref="QuickCaller"/> for one call. Reuses this thread's idle instance if there is
+    /// one.
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="drainOver">
@@ -53,7 +54,7 @@ internal sealed class QuickCaller : IQuickCaller
     }
 
     /// <summary>
-    /// Makes the object available to the next call. Call this when the function has ended.
+    /// Makes this instance available to the next call. Call this method after the function has ended.
     /// </summary>
     public void Return()
     {

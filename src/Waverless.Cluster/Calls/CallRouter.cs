@@ -9,8 +9,8 @@ namespace Waverless.Cluster.Calls;
 /// <summary>
 /// Selects the node for each call, and forwards calls to other nodes. A function that uses keys,
 /// messages or timers runs on the owner of its partition, unless its affinity forbids that. The
-/// scheduler selects the node for all other functions. A failed call is sent again only if that is
-/// safe: it has certainly not started, or it may run twice.
+/// scheduler selects the node for all other functions. A failed call is sent again only if it has
+/// certainly not started, or if running it twice is safe.
 /// </summary>
 internal sealed class CallRouter(
     NodePicker picker,
@@ -39,8 +39,8 @@ internal sealed class CallRouter(
         var isBound = !function.IsStateless || route.IsOnce;
         if (isBound && function.Affinity.IsOpen)
         {
-            // When the nodes' maps differ, the call must not be forwarded forever. It can run here,
-            // because its keys can be reached from every node.
+            // Nodes that disagree about the partition's owner must not forward the call forever. After
+            // too many hops the call runs on this node, because every node can access its keys.
             var isHere = leader == picker.Self || route.Hops > CallLimits.HopsMax;
             return isHere ? CallPlace.Here : CallPlace.On(leader);
         }
@@ -97,8 +97,8 @@ internal sealed class CallRouter(
         var reach = new ReachBudget(time);
         budget.Sent();
 
-        // Result of an earlier attempt that may have had effects. It is returned even if the later
-        // attempts have certainly not started.
+        // Result of an earlier attempt that may have had effects. This result takes precedence over the
+        // results of later attempts that did not start.
         InvocationResult? doubt = null;
         for (var attempt = 1; ; attempt++)
         {
@@ -223,8 +223,8 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // A forwarded call runs here. An RPC runs on the nearest allowed node, unless other calls
-        // already wait for the function there.
+        // If this node is allowed, a call that was already forwarded runs here. An RPC also stays on
+        // this node, unless other calls are already queued for the function here.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

@@ -57,7 +57,9 @@ internal sealed class NodeLossNotifier
         }
     }
 
-    /// <summary>A pending request to a node that ends when the node is lost or restarts.</summary>
+    /// <summary>
+    /// A pending request to another node. The request is cancelled if that node is lost or restarts.
+    /// </summary>
     internal sealed class Waiting(
         NodeLossNotifier nodeLoss,
         NodeId node,

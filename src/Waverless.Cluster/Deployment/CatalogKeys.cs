@@ -13,7 +13,8 @@ internal static class CatalogKeys
     public static string AppOf(string app) => AppPrefix + app;
 
     /// <summary>
-    /// Returns the key of a package's length. It is written after all pieces of the package.
+    /// Returns the key that stores a package's length. This key is written after all pieces of the
+    /// package.
     /// </summary>
     public static string PackageOf(string hash) => $"package/{hash}";
 
@@ -25,11 +26,13 @@ internal static class CatalogKeys
     public const string UploadPrefix = "upload/";
 
     /// <summary>
-    /// Returns the key of the upload time of a package whose deployment has not ended.
+    /// Returns the key that stores a package's upload time while its deployment is in progress.
     /// </summary>
     public static string UploadOf(string hash) => UploadPrefix + hash;
 
-    /// <summary>Returns the key that a node writes when it starts to follow the catalog.</summary>
+    /// <summary>
+    /// Returns the key that a node writes when it starts to watch the cluster's app catalog.
+    /// </summary>
     public static string NodeOf(NodeId node) => $"node/{node}";
 
     public const string AckPrefix = "ack/";

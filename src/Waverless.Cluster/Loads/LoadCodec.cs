@@ -20,7 +20,7 @@ internal static class LoadCodec
     private const byte Draining = 1;
     private const int CountMax = 1_000_000;
 
-    /// <returns>The number of bytes written. The limits ensure that every report fits.</returns>
+    /// <returns>The number of bytes written. 0 if the report does not fit into the buffer.</returns>
     public static int Write(NodeLoad load, Span<byte> room)
     {
         var writer = new ByteWriter(room);

@@ -7,8 +7,8 @@ using Waverless.Locks;
 namespace Waverless.Cluster.Locking;
 
 /// <summary>
-/// Finds functions on several nodes that wait for each other's locks. Each node that runs such a
-/// function asks all nodes, and the nodes agree on the wait to end.
+/// Detects deadlocks between functions on different nodes. Each node with a waiting function requests
+/// the lock waits of all nodes. All nodes then choose the same wait as the deadlock victim.
 /// </summary>
 /// <remarks>
 /// The nodes reply at different times. A deadlock therefore counts only if the previous check also
@@ -75,7 +75,7 @@ internal sealed class ClusterDeadlocks(
             stopping
         );
 
-        // Nodes of earlier versions refuse the request. Their locks are not compared.
+        // Nodes of earlier versions reject the request, so deadlock detection ignores their locks.
         return answer.Reply is { } reply ? [.. LockWaitCodec.Decode(reply)] : [];
     }
 }

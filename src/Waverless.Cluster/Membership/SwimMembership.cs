@@ -101,7 +101,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
 
     private TimeSpan Now => _parts.Time.GetElapsedTime(_start);
 
-    /// <summary>Joins the membership. The transport must already be listening.</summary>
+    /// <summary>Starts the membership protocol. The transport must already be listening.</summary>
     public void Start() =>
         Run(now =>
         {
@@ -110,8 +110,8 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         });
 
     /// <summary>
-    /// Replaces the nodes that this node contacts if they are not in its view. Used if the nodes
-    /// are registered in a database.
+    /// Replaces the list of seed nodes. This node contacts each seed that is missing from its
+    /// membership view. Used when a cluster's nodes are registered in a database.
     /// </summary>
     public void SetSeeds(ImmutableArray<NodeAddress> seeds) => Run(_ => _protocol.Seeds = seeds);
 

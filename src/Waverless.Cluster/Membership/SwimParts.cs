@@ -19,7 +19,8 @@ internal sealed record SwimParts
     public required ulong Boot { get; init; }
 
     /// <summary>
-    /// Nodes that are asked for the current members: those of the cluster file, or any member.
+    /// Seed nodes, which this node asks for the list of current members. They can be the nodes in the
+    /// cluster file, or any other members.
     /// </summary>
     public required ImmutableArray<NodeAddress> Seeds { get; init; }
 

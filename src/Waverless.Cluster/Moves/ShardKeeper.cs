@@ -5,9 +5,9 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Starts to serve the shards that the map assigns to this node, and deletes partitions that the
-/// map assigns to other nodes. All decisions depend only on stored state, so the work continues
-/// correctly after a crash.
+/// Starts to serve the shards that the placement map assigns to this node, and deletes local partitions
+/// that the map assigns to other nodes. All decisions depend only on stored state, so the work
+/// continues correctly after a crash.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="copies">Checks which copies can be deleted.</param>
@@ -23,7 +23,10 @@ internal sealed class ShardKeeper(
     // 0: idle, 1: running, 2: running, and must run again.
     private int _state;
 
-    /// <summary>Starts a run, because the map or a move has changed.</summary>
+    /// <summary>
+    /// Starts a background check of this node's shards. Called when the placement map or the state of a
+    /// shard move has changed.
+    /// </summary>
     public void Signal()
     {
         if (parts.IsReady && Interlocked.Exchange(ref _state, 2) == 0)
@@ -118,11 +121,11 @@ internal sealed class ShardKeeper(
     }
 
     /// <summary>
-    /// Deletes partitions that other nodes own. A partition is deleted only if neither the current
-    /// map nor the map on disk assigns it to this node, so that the node never serves it empty
-    /// after a crash. The map must have been read after the node registered, because then no
-    /// earlier move can still assign the partition to this node. The owner must also confirm that
-    /// it has the data, in case the map is wrong.
+    /// Deletes the local copies of partitions that other nodes own. A copy is kept if the current
+    /// placement map or the map on disk assigns the partition to this node. Otherwise, the node could
+    /// serve an empty partition after a crash. The map must have been read after the node registered,
+    /// so that no earlier move can still assign the partition to this node. The owner must also confirm
+    /// that it has the data, in case the map is wrong.
     /// </summary>
     private async Task DeleteForeignAsync(PlacementMap remembered)
     {
@@ -157,8 +160,8 @@ internal sealed class ShardKeeper(
     }
 
     private bool IsForeign(PartitionId partition, PlacementMap remembered) =>
-        // Check for a pending import before checking ownership. An import can end between the two checks
-        // because this node has become the owner.
+        // Check for a pending import first, then for ownership. In the opposite order, an import that
+        // completes between the two checks would be missed by both.
         Shards.CanMove(partition)
         && !isExpected(partition)
         && !parts.Homes.IsLocal(partition)

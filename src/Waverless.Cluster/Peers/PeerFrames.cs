@@ -6,8 +6,8 @@ using Google.Protobuf;
 namespace Waverless.Cluster.Peers;
 
 /// <summary>
-/// Reads and writes messages on a stream. Each message consists of the length of the rest (4 bytes,
-/// little-endian), one byte for the type of message, and the message.
+/// Reads and writes length-prefixed messages on a stream. A frame consists of the length of the
+/// remaining bytes (4 bytes, little-endian), the message type (1 byte), and the message.
 /// </summary>
 internal static class PeerFrames
 {

@@ -12,14 +12,16 @@ internal static class FrozenHash
     private const ulong Golden = 0x9E3779B97F4A7C15;
     private const int Utf8BytesMax = 4;
 
-    /// <summary>Returns the 64-bit FNV-1a hash of the bytes after <see cref="Mix"/>.</summary>
+    /// <summary>
+    /// Computes the 64-bit FNV-1a hash of the bytes and applies <see cref="Mix"/> to it.
+    /// </summary>
     public static ulong Of(ReadOnlySpan<byte> bytes) => Mix(Append(OffsetBasis, bytes));
 
-    /// <summary>Returns the hash of a text's UTF-8 bytes. Does not allocate.</summary>
+    /// <summary>Returns the hash of a string's UTF-8 bytes. Does not allocate.</summary>
     public static ulong Of(ReadOnlySpan<char> text) => Mix(Append(OffsetBasis, text));
 
     /// <summary>
-    /// Returns the hash of two texts with a slash between them, such as a function's address.
+    /// Returns the hash of two strings joined by a slash, such as a function's address.
     /// </summary>
     public static ulong Of(ReadOnlySpan<char> first, ReadOnlySpan<char> second)
     {

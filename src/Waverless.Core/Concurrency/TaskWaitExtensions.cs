@@ -60,8 +60,8 @@ internal static class TaskWaitExtensions
     private static TaskCompletionSource FirstOf(Task task)
     {
         // The awaiter continues on the current scheduler. As with Task.WaitAsync, the waiting code
-        // resumes synchronously if possible, and so runs before other code that uses the same
-        // cancellation token.
+        // resumes synchronously if possible. On cancellation, it therefore runs before other code that
+        // uses the same token.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

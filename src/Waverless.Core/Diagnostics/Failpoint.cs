@@ -42,10 +42,12 @@ internal enum Failpoint
     /// </summary>
     AtomicCommitted,
 
-    /// <summary>Events have completed, but their completions were not written.</summary>
+    /// <summary>Events have completed, but their completion was not written to the store.</summary>
     CompletionsTaken,
 
-    /// <summary>Completions were written, but the lanes were not notified.</summary>
+    /// <summary>
+    /// The completion of events was written to the store, but their lanes were not notified.
+    /// </summary>
     CompletionsWritten,
 
     /// <summary>
@@ -53,14 +55,16 @@ internal enum Failpoint
     /// </summary>
     RetryDecided,
 
-    /// <summary>The retry of a failed event was written, but is not in memory yet.</summary>
+    /// <summary>
+    /// The retry of a failed event was written to the store, but is not queued in memory yet.
+    /// </summary>
     RetryWritten,
 
     /// <summary>An event was written as a dead letter, but no component was notified.</summary>
     Buried,
 
     /// <summary>
-    /// The target accepted events of an outbox, but the outbox still contains them.
+    /// The target partition has accepted events from an outbox, but the outbox still contains them.
     /// </summary>
     OutboxAccepted,
 
@@ -153,7 +157,8 @@ internal enum Failpoint
     JoinSeen,
 
     /// <summary>
-    /// A new node has received its first shards, but the shard map does not contain this yet.
+    /// A new node has received its first shards, but the shard map does not assign them to this node
+    /// yet.
     /// </summary>
     JoinShardsArrived,
 }

@@ -7,8 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Entities;
 
 /// <summary>
-/// An index of an entity. Each entry has a key with the values of the indexed properties and the
-/// key of the entity, and contains a copy of the entity. A page is therefore read with one scan.
+/// An index of an entity type. The key of an index entry consists of the indexed values and the
+/// entity's key. The value of the entry is a copy of the entity, so a page of results needs only one
+/// scan.
 /// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -39,7 +40,7 @@ public sealed class EntityIndex<T>
             string.Join('+', Properties)
             + (T.Migration is { } migration ? $".{migration.Version}" : "");
 
-    /// <summary>First characters of the keys of the index.</summary>
+    /// <summary>Common prefix of all keys in this index.</summary>
     internal string Prefix => $"{_area}{Name}/";
 
     internal void Begin(string area) => _area = area;

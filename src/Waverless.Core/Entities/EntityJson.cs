@@ -67,7 +67,7 @@ public sealed class EntityJson<T>(Func<object?[], T> create) : IJsonTypeInfoReso
         return this;
     }
 
-    /// <summary>Returns the metadata.</summary>
+    /// <summary>Creates the JSON metadata of the entity type.</summary>
     public JsonTypeInfo<T> Build()
     {
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Web)

@@ -12,7 +12,8 @@ public interface IEntity<T>
     static abstract EntityType<T> Entity { get; }
 
     /// <summary>
-    /// Converts entities that earlier versions of the program have stored. Null if there are none.
+    /// Converts entities that earlier versions of the program have stored. Null if the type needs no
+    /// migration.
     /// </summary>
     static virtual EntityMigration<T>? Migration => null;
 }

@@ -61,7 +61,8 @@ public sealed class FunctionResponse
 
     /// <summary>Creates a JSON response.</summary>
     /// <param name="value">
-    /// Value to serialize. The JSON context of the class must contain its type.
+    /// Value to serialize. Its type must be in the JSON context of the class that declares the
+    /// function.
     /// </param>
     /// <param name="status">HTTP status.</param>
     public static FunctionResponse Json(object value, int status = 200)
@@ -145,8 +146,8 @@ public sealed class FunctionResponse
         return new(status, body.WrittenMemory, ProblemType);
     }
 
-    /// <summary>Returns a response that also has a header.</summary>
-    /// <param name="name">Name of the header. Can be repeated.</param>
+    /// <summary>Returns a copy of this response with an additional header.</summary>
+    /// <param name="name">Name of the header. The same name can be added more than once.</param>
     /// <param name="value">Value of the header, in printable ASCII characters.</param>
     /// <exception cref="ArgumentException">The header is not valid, or only the server sets it.</exception>
     public FunctionResponse WithHeader(string name, string value)

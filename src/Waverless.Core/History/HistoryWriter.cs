@@ -44,7 +44,7 @@ internal sealed class HistoryWriter
     }
 
     /// <summary>
-    /// Writes text, truncated to the maximum length. Null is written as an empty text.
+    /// Writes a string, truncated to the maximum length. Null is written as an empty string.
     /// </summary>
     public void Text(string? text)
     {

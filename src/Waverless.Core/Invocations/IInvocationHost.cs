@@ -163,7 +163,7 @@ public interface IInvocationHost
     /// <param name="text">Text that describes the progress. Null if there is none.</param>
     void ReportProgress(double value, string? text)
     {
-        // A host without jobs has nothing to store.
+        // Does nothing by default, because not every host supports jobs.
     }
 
     /// <summary>

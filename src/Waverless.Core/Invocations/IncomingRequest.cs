@@ -9,8 +9,8 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// HTTP request that started a function in a process or a WASI command. Events of messages contain
-/// it as JSON if the request is processed later.
+/// HTTP request that started a function in a process or a WASI command. If the request is queued as a
+/// message, it is stored as JSON in the message's event.
 /// </summary>
 /// <param name="Method">Method, such as <c>GET</c>.</param>
 /// <param name="Path">Path without the query string.</param>
@@ -51,7 +51,8 @@ internal sealed record IncomingRequest(
             : null;
 
     /// <summary>
-    /// Returns the request for the event of a message. Empty if the function does not read requests.
+    /// Serializes an HTTP request so that it can be stored with a queued message. Returns an empty
+    /// array if the function does not read requests.
     /// </summary>
     public static byte[] ToMessage(InvocationRequest request) =>
         request is { HttpMethod: { } method, HttpHead: { IsQueryOnly: false } head }

@@ -5,15 +5,16 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Reads a page of jobs from all partitions. The keys of jobs begin with the time, so a single key
-/// separates the pages in all partitions.
+/// Reads a page of jobs from all partitions. Job keys begin with a timestamp, so a single key can serve
+/// as the page boundary in every partition.
 /// </summary>
 internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Highest key at which the scan of a partition stopped before its end. Jobs with lower keys are left
-    // for a later page, because that partition may still contain newer jobs.
+    // Scans run from the newest job to the oldest. This is the highest key at which a partition's scan
+    // stopped early. Jobs with lower keys are left for a later page, because that partition may have
+    // unread jobs that are newer.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)

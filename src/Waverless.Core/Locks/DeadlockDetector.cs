@@ -29,12 +29,12 @@ internal sealed class DeadlockDetector(
     public static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Number of checks after which a wait is also compared with the waits on other nodes.
+    /// Number of local deadlock checks between two checks that include the other nodes of the cluster.
     /// </summary>
     public const int ChecksPerCluster = 4;
 
     /// <summary>
-    /// Maximum number of waits that one check compares. The longest waits are compared first.
+    /// Maximum number of waits that one deadlock check examines. The oldest waits are examined first.
     /// </summary>
     public const int ComparedMax = 1_000;
 

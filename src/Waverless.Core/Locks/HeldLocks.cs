@@ -12,8 +12,8 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
 {
     private const int LocksMax = 64;
 
-    // Protects the fields below. A function that is still running after its deadline may still be
-    // waiting for a lock.
+    // Protects the fields below. They can be accessed concurrently, because a function that runs past
+    // its deadline may still be waiting for a lock when its invocation ends.
     private readonly Lock _lock = new();
 
     // Created with the first lock, because most invocations use none.
@@ -112,7 +112,7 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         IsEmpty ? null : Array.Find(Holders(), static holder => holder.IsLost);
 
     /// <summary>
-    /// Adds the release of the locks to the last commit of an invocation.
+    /// Makes an invocation's last commit also delete its lock records in the given partition.
     /// </summary>
     public void AppendReleases(Commit commit, PartitionId partition)
     {
@@ -167,8 +167,9 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     }
 
     /// <summary>
-    /// Finds a lock that the function has released but that is kept until the commit. Returns null
-    /// if there is none in a suitable mode.
+    /// Takes back a lock that the function has unlocked but that is still held until the commit.
+    /// Returns null if there is no such lock. If the lock's mode is too weak, releases the lock and
+    /// returns null.
     /// </summary>
     private LockHolder? TakeBack(LockName name, LockMode mode)
     {

@@ -30,8 +30,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public string? AskedBy { get; set; }
 
     /// <summary>
-    /// Invocation on another node that requested the lock, and the invocations that wait for this
-    /// invocation. Null if there is none.
+    /// Call chain of a request from another node: the invocation that requested the lock, and its
+    /// waiting callers. Null if no invocation on another node made the request.
     /// </summary>
     public IReadOnlyList<InvocationRef>? RemoteChain { get; set; }
 
@@ -61,7 +61,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public Task Turn => _turn.Task;
 
     /// <summary>
-    /// Position in the queue. Null after the lock was released. Protected by the lock of the table.
+    /// Entry in the lock's queue. Null after the lock was released. Access is synchronized by the lock
+    /// table.
     /// </summary>
     public LinkedListNode<LockHolder>? Node { get; set; }
 
@@ -83,8 +84,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public Action? OnLost { get; set; }
 
     /// <summary>
-    /// Returns the invocation that requested the lock and the invocations that wait for this
-    /// invocation. Empty if host code requested the lock.
+    /// Returns the call chain of the request: the invocation that requested the lock, and its waiting
+    /// callers. Empty if host code requested the lock.
     /// </summary>
     /// <param name="bootId">Boot id of this node.</param>
     public IReadOnlyList<InvocationRef> ChainOf(ulong bootId) =>

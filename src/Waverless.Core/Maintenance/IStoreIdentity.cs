@@ -14,7 +14,8 @@ internal interface IStoreIdentity
     Guid StoreId { get; }
 
     /// <summary>
-    /// Whether this start created the store in an empty folder. False for a restored store.
+    /// Whether the engine created the store in an empty folder when it was opened. False for a restored
+    /// store.
     /// </summary>
     bool IsNewStore { get; }
 

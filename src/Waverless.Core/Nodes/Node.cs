@@ -388,7 +388,8 @@ internal sealed partial class Node : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops the node without waiting for running functions, unless it has been stopped.
+    /// Stops the node if it is still running, and releases its resources. Cancels running functions
+    /// immediately.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -472,7 +473,7 @@ internal sealed partial class Node : IAsyncDisposable
 
     private void CheckMissing()
     {
-        // The first check runs after all apps are deployed.
+        // During startup, functions of apps that are not deployed yet would be reported as missing.
         if (Readiness.IsReady)
         {
             Missing.Check();

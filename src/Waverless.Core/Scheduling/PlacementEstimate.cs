@@ -48,7 +48,8 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Additional cost in milliseconds of an average node in the app's preferred order of nodes.
+    /// Scale in milliseconds of the penalty for less preferred nodes. Each app ranks the nodes by a
+    /// pseudo-random draw, and the scheduler adds the draw times this value to a node's cost.
     /// </summary>
     public float OrderMs { get; }
 
@@ -59,14 +60,15 @@ internal readonly ref struct PlacementEstimate
     public float LeastRunMs => _runMs * _layout.LeastFactor;
 
     /// <summary>
-    /// Returns whether a node owns the event's partition and also places the event. Such a node
-    /// places all events of the partition, not only a share of them.
+    /// Returns whether a node owns the event's partition and is also the node that schedules the event.
+    /// That node schedules all events of the partition, not only a share of them.
     /// </summary>
     public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
 
     /// <summary>
-    /// Returns how many milliseconds of work from this scheduler a node completes per millisecond.
-    /// This is only a share of the node's capacity, because other nodes send work too.
+    /// Returns the rate at which a node completes the work that this scheduler sends to it, in
+    /// milliseconds of work per millisecond. The rate is only a share of the node's capacity, because
+    /// other nodes send work too.
     /// </summary>
     public float DrainOf(in NodeView node) => node.Slots * (IsOwnHome(node) ? _ownShare : _share);
 

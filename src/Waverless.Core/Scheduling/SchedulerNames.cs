@@ -21,7 +21,8 @@ public static class SchedulerNames
     public const string LeastLoaded = "least-loaded";
 
     /// <summary>
-    /// Selects the node that has the data, or the node where the request arrived.
+    /// Selects the node that owns the invocation's partition. If that node is unavailable, selects the
+    /// node where the request arrived.
     /// </summary>
     public const string Locality = "locality";
 

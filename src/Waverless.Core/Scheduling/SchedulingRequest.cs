@@ -31,14 +31,12 @@ public readonly record struct SchedulingRequest(
     /// </summary>
     public FunctionCharacter Character { get; init; }
 
-    /// <summary>
-    /// Size of the payload in bytes that is sent to the selected node. Default: 0.
-    /// </summary>
+    /// <summary>Number of payload bytes that are sent to the selected node. Default: 0.</summary>
     public long PayloadBytes { get; init; }
 
     /// <summary>
-    /// Current waiting time in milliseconds on the node where the request arrived. It is more
-    /// recent than that node's report in the snapshot. Null if it is unknown.
+    /// Current waiting time in milliseconds on the node where the request arrived. This value is more
+    /// recent than the node's load report in the cluster snapshot. Null if it is unknown.
     /// </summary>
     public float? CallerWaitMs { get; init; }
 

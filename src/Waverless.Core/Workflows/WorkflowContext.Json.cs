@@ -30,7 +30,7 @@ public sealed partial class WorkflowContext
     }
 
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})"/>
-    /// <param name="function">Address of the function, or the name of one in the same app.</param>
+    /// <param name="function">Address of the function, or only its name if it is in the same app.</param>
     /// <param name="input">Input of the function. It is serialized by its runtime type.</param>
     [RequiresUnreferencedCode(WebJson.Reflects)]
     [RequiresDynamicCode(WebJson.Reflects)]
@@ -39,9 +39,11 @@ public sealed partial class WorkflowContext
 
     /// <summary>Calls a function with JSON as input and output.</summary>
     /// <typeparam name="TOut">Type of the response.</typeparam>
-    /// <param name="function">Address of the function, or the name of one in the same app.</param>
+    /// <param name="function">Address of the function, or only its name if it is in the same app.</param>
     /// <param name="input">Input of the function. It is serialized by its runtime type.</param>
-    /// <returns>The response. The default value of the type if it has no body.</returns>
+    /// <returns>
+    /// The deserialized response, or the type's default value if the response has no body.
+    /// </returns>
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
     [RequiresUnreferencedCode(WebJson.Reflects)]
     [RequiresDynamicCode(WebJson.Reflects)]

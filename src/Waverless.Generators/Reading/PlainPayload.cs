@@ -14,7 +14,8 @@ internal static class PlainPayload
     private const string Copy = "global::System.Buffers.BuffersExtensions.ToArray";
 
     /// <summary>
-    /// Returns the argument. Null if the parameter's type is neither text nor bytes.
+    /// Returns the argument expression that passes the payload to a parameter. Null if the parameter's
+    /// type is neither text nor bytes.
     /// </summary>
     public static Argument? Read(IParameterSymbol parameter)
     {
@@ -38,7 +39,8 @@ internal static class PlainPayload
     }
 
     /// <summary>
-    /// Returns an argument with the value, or with the parameter's default if there is no payload.
+    /// Returns an argument expression for <paramref name="value"/>. For an optional parameter, the
+    /// expression uses the parameter's default value if the payload is empty.
     /// </summary>
     public static Argument OrElse(IParameterSymbol parameter, string value)
     {

@@ -60,7 +60,10 @@ internal static class UnrecordedWaits
             _ => null,
         };
 
-    /// <summary>Returns whether a task is a step for which the code cannot have waited yet.</summary>
+    /// <summary>
+    /// Returns whether an expression is the task of a workflow step that has certainly not been awaited
+    /// yet.
+    /// </summary>
     private static bool IsUnfinished(IOperation? task, WorkflowCode code) =>
         task?.WithoutConversions() switch
         {
@@ -91,8 +94,8 @@ internal static class UnrecordedWaits
         );
 
     /// <summary>
-    /// Returns whether a variable is used for the first time, and without an <c>await</c> since its
-    /// declaration.
+    /// Returns whether a reference is the first use of a local variable, with no <c>await</c> between
+    /// the declaration and this use.
     /// </summary>
     private static bool IsFirstUse(
         ILocalReferenceOperation variable,
@@ -106,7 +109,8 @@ internal static class UnrecordedWaits
             return false;
         }
 
-        // In a loop, later statements run before the next use.
+        // If the reference is in a loop, check up to the end of the loop, because those statements run
+        // before the reference is reached again.
         var loop = variable
             .Ancestors()
             .LastOrDefault(one =>

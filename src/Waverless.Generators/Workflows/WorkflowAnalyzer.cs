@@ -6,7 +6,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>Warns of workflow code that can behave differently when the workflow continues.</summary>
+/// <summary>Reports workflow code that can behave differently when the workflow is replayed.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 {
@@ -79,7 +79,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             );
         }
 
-        // A chain of calls, such as File.OpenText(path).ReadLineAsync(), gets one warning for its start.
+        // Report a call chain such as File.OpenText(path).ReadLineAsync() only once, at its first call.
         return findings
             .OfType<Diagnostic>()
             .GroupBy(one => (one.Location.SourceTree, one.Location.SourceSpan.Start))

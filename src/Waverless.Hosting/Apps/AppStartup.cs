@@ -155,8 +155,8 @@ internal sealed class AppStartup(
     }
 
     /// <summary>
-    /// Returns whether a content hash is that of the host's own version of an app. A null hash
-    /// matches if the host has no version of the app.
+    /// Returns whether a content hash identifies the app version that the host itself provides, as
+    /// opposed to an uploaded version. A null hash matches if the host provides no version of the app.
     /// </summary>
     private bool IsOwn(string app, string? hash) =>
         OwnHashOf(app) == hash

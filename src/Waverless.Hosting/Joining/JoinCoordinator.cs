@@ -13,9 +13,9 @@ using Waverless.Transport.Joining;
 namespace Waverless.Hosting.Joining;
 
 /// <summary>
-/// Issues join tokens and accepts new nodes, on a node that has the private key of the cluster's
-/// authority. The join port is opened when the first token is issued, and after a restart if there
-/// are unexpired tokens. Thread-safe.
+/// Issues join tokens and accepts new nodes. Requires the private key of the cluster's certificate
+/// authority. The join port is opened when the first token is issued, and after a restart if there are
+/// unexpired tokens. Thread-safe.
 /// </summary>
 internal sealed class JoinCoordinator(
     Node node,
@@ -40,7 +40,7 @@ internal sealed class JoinCoordinator(
 
     private MetadataTokens Tokens => new(node.Cluster!.Metadata, time);
 
-    /// <summary>Issues a token.</summary>
+    /// <summary>Issues a token with which a new node can join the cluster.</summary>
     /// <exception cref="ClusterChangeException">The token could not be issued.</exception>
     public async Task<JoinInvitation> InviteAsync(TimeSpan? lifetime, CancellationToken ct)
     {

@@ -4,8 +4,8 @@ using Waverless.Processes.Starting;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Compiled scripts that Python and Node.js write while an app runs. Both check the source files
-/// and their own version before they use a compiled script.
+/// Compiled scripts that Python and Node.js write while an app runs. Before using a compiled script,
+/// both runtimes check that it matches the source file and the runtime's version.
 /// </summary>
 /// <param name="root">Folder that contains the compiled scripts.</param>
 /// <param name="isOne">Returns whether a file in the folder is a compiled script.</param>

@@ -7,8 +7,9 @@ using Waverless.Processes.Wire;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// Translates key-value requests of the original library to the process protocol, and the replies
-/// back. Requests must come from one thread at a time. Replies can come from any thread.
+/// Translates key-value requests and replies between the client library of the original Waverless and
+/// the process protocol. Requests must come from one thread at a time. Replies can come from any
+/// thread.
 /// </summary>
 internal sealed class KvTranslation
 {
@@ -16,8 +17,8 @@ internal sealed class KvTranslation
     private ulong _lastId;
 
     /// <summary>
-    /// Returns the protocol requests for a request of the library, in order. A delete first reads
-    /// the values, because its reply contains them.
+    /// Translates a request of the original Waverless library to a sequence of protocol requests. A
+    /// delete request first reads the key's values, because its reply must contain them.
     /// </summary>
     /// <exception cref="ProtocolException">The request is empty or too large.</exception>
     public IEnumerable<Frame> Ask(PendingKvRequest asked)
@@ -42,15 +43,15 @@ internal sealed class KvTranslation
     }
 
     /// <summary>
-    /// Returns the library's request that waits for an answer. Null if there is none with this id.
+    /// Returns the pending client request for the id of a protocol request. Null if there is none.
     /// </summary>
     public PendingKvRequest? Find(ulong id) => _asked.GetValueOrDefault(id);
 
     public void Forget(ulong id) => _asked.TryRemove(id, out _);
 
     /// <summary>
-    /// Returns the reply for the library. Null if the reply needs the answer to a further protocol
-    /// request.
+    /// Translates a protocol reply to a reply for the original Waverless library. Returns null if
+    /// another protocol reply is still needed.
     /// </summary>
     public static KvResponse? Answer(PendingKvRequest asked, Frame answer)
     {
@@ -111,9 +112,9 @@ internal sealed class KvTranslation
     private static ByteString KeyOf(KeyRange? range) => range?.Start ?? ByteString.Empty;
 
     /// <summary>
-    /// Returns the values at the requested indexes, each only once, so that the reply is not longer
-    /// than the stored value. Indexes without a value are skipped, because the library detects them
-    /// itself.
+    /// Returns the values at the requested indexes. Duplicate indexes are ignored, so that the reply is
+    /// not longer than the stored value. Indexes that are out of range are skipped, because the client
+    /// library detects missing values itself.
     /// </summary>
     private static KvGetResponse Choose(IReadOnlyList<ByteString> values, IEnumerable<uint> indexes)
     {

@@ -3,7 +3,9 @@ using Waverless.Processes.Original.Wire;
 
 namespace Waverless.Processes.Original;
 
-/// <summary>A request of the library that the node has not answered yet.</summary>
+/// <summary>
+/// A key-value request from the original Waverless library that the node has not answered yet.
+/// </summary>
 /// <param name="Task">Id that the library uses to match the answer.</param>
 /// <param name="Call">Id of the call that the request belongs to.</param>
 /// <param name="Request">The request.</param>

@@ -4,10 +4,10 @@ using Google.Protobuf;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// Stores the list of values that a key has in the original Waverless as a single value. A list
-/// with one value is stored as that value, so that other apps can read and write it. Other lists
-/// are stored as a marker, followed by the length (4 bytes, big-endian) and the bytes of each
-/// value.
+/// Encodes a list of values as a single value, because a key in the original Waverless can have several
+/// values. A list with one value is stored as that value, so that other apps can read and write it.
+/// Other lists are stored as a marker, followed by the length (4 bytes, big-endian) and the bytes of
+/// each value.
 /// </summary>
 internal static class ValueList
 {

@@ -8,7 +8,10 @@ internal static class Schema
     /// </summary>
     public const int Format = 1;
 
-    /// <summary>Channel on which nodes notify each other of changes of the registry.</summary>
+    /// <summary>
+    /// PostgreSQL notification channel on which nodes announce changes to the registry of nodes and
+    /// shard owners.
+    /// </summary>
     public const string Channel = "waverless";
 
     /// <summary>Key of the advisory lock that is held while the tables are created.</summary>

@@ -5,9 +5,8 @@ using Waverless.Storage.Postgres.Database;
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>
-/// Determines whether an entry is stored if appending it failed or timed out, for example because
-/// the database has failed over to another server. Appends the entry again if it is certainly
-/// missing.
+/// Determines whether a log entry was stored after an append has failed or timed out, for example
+/// during a database failover. Appends the entry again if it is certainly missing.
 /// </summary>
 internal sealed class LogResolver(
     PostgresConnections connections,
@@ -15,7 +14,7 @@ internal sealed class LogResolver(
     ILogger logger
 )
 {
-    /// <summary>Time after which the outcome is reported as unknown.</summary>
+    /// <summary>Time after which the outcome of an append is reported as unknown.</summary>
     public static readonly TimeSpan ResolveMax = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
@@ -48,7 +47,10 @@ internal sealed class LogResolver(
         }
     }
 
-    /// <summary>Returns the outcome, or null if the attempt must be repeated.</summary>
+    /// <summary>
+    /// Makes one attempt to determine whether a log entry is stored. Returns null if another attempt is
+    /// needed.
+    /// </summary>
     private async Task<LogOutcome?> TryAsync(LogEntry entry)
     {
         await using var connection = await connections.OpenAsync(default).ConfigureAwait(false);

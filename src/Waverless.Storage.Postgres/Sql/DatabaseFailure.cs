@@ -9,7 +9,7 @@ namespace Waverless.Storage.Postgres.Sql;
 internal static class DatabaseFailure
 {
     /// <summary>
-    /// Returns the error of the database that has caused an exception. Null if there is none.
+    /// Returns the database error that caused an exception. Null if the exception has another cause.
     /// </summary>
     /// <param name="exception">Exception of the function, or of its commit.</param>
     /// <param name="connection">

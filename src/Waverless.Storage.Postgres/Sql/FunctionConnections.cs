@@ -29,7 +29,7 @@ internal sealed class FunctionConnections : IAsyncDisposable
         _free = new SemaphoreSlim(settings.MaxPoolSize);
     }
 
-    /// <summary>Opens a connection. Waits while functions use all connections.</summary>
+    /// <summary>Opens a connection. If all connections are in use, waits until one is free.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
     public async ValueTask<NpgsqlConnection> OpenAsync(CancellationToken ct)
     {

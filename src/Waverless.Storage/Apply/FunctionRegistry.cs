@@ -4,10 +4,10 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Lists the functions of a partition that have ever had events, per event state, with the position
-/// of the first ready event. The entries are also stored on disk, so that a restart finds pending
-/// events without scanning the tombstones of completed ones. Ready events have one entry per
-/// priority. Within a priority, positions only increase, so a cursor never needs to move back. Not
+/// Records which functions have ever had events in a partition, with one entry per function and event
+/// state. Ready events have one entry per priority, with a cursor at the first ready event. Positions
+/// within a priority only increase, so a cursor never moves back. The entries are also stored on disk,
+/// so that a restart finds pending events without scanning the tombstones of completed ones. Not
 /// thread-safe.
 /// </summary>
 internal sealed class FunctionRegistry
@@ -36,7 +36,8 @@ internal sealed class FunctionRegistry
     }
 
     /// <summary>
-    /// Adds an entry for the function of a stored event, unless the entry exists.
+    /// Registers that a function has an event in the given state. Does nothing if this is already
+    /// registered.
     /// </summary>
     public void Add(
         RecordBatch batch,
@@ -54,7 +55,9 @@ internal sealed class FunctionRegistry
         }
     }
 
-    /// <summary>Moves the cursor of a function's ready events of one priority.</summary>
+    /// <summary>
+    /// Advances a function's cursor for ready events with the priority of <paramref name="position"/>.
+    /// </summary>
     public void MoveCursor(
         RecordBatch batch,
         PartitionKeys keys,

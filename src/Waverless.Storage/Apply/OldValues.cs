@@ -4,8 +4,9 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Reads the values that keys had before the current commit. They come from earlier commits of the
-/// group if these changed the key, otherwise from the store. Not thread-safe.
+/// Reads the values that keys had before the current commit. If an earlier commit in the same commit
+/// group changed a key, its value comes from that commit. Otherwise it comes from the store. Not
+/// thread-safe.
 /// </summary>
 internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupIndex group)
 {

@@ -96,7 +96,8 @@ internal static class BackupReader
     }
 
     /// <summary>
-    /// Returns whether a path is below one of the parts and cannot leave the backup folder.
+    /// Returns whether a path is inside one of the backup's top-level folders
+    /// (<paramref name="parts"/>) and cannot escape from it.
     /// </summary>
     private static bool IsSafe(string path, IReadOnlyList<string> parts)
     {

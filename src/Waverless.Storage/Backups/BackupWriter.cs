@@ -26,7 +26,7 @@ internal sealed class BackupWriter(string folder)
         Directory.CreateDirectory(_partial);
     }
 
-    /// <summary>Copies a folder into a part of the backup.</summary>
+    /// <summary>Copies a folder into the backup, as the subfolder <paramref name="part"/>.</summary>
     public async Task AddAsync(
         string part,
         string source,

@@ -76,8 +76,9 @@ internal sealed class ChangeFeed(EngineContext context, Partition partition)
         var last = partition.Progress.Last;
         using var log = KeyspaceScan.OpenChangeLog(context.Keyspace, partition.Keys, after);
 
-        // The trimmer raises the floor before it deletes records. If the floor is not above this
-        // position, the cursor's snapshot therefore contains all records after the position.
+        // Progress.Floor is the revision up to which the change log is trimmed. It is raised before
+        // records are deleted. If this check passes, the snapshot opened above therefore contains all
+        // records after the requested revision.
         if (after < partition.Progress.Floor)
         {
             throw new StorageException(

@@ -31,7 +31,9 @@ internal sealed class EngineContext
     /// <summary>Identity of the store.</summary>
     public required StoreIdentity Life { get; init; }
 
-    /// <summary>Partition numbers that were issued before the engine was opened.</summary>
+    /// <summary>
+    /// Partition numbers that the store had already assigned when the engine was opened.
+    /// </summary>
     public IssuedNumbers Issued { get; init; }
 
     /// <summary>

@@ -18,9 +18,10 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
     private const int Bytes = 2 * sizeof(uint);
 
     /// <summary>
-    /// Reads the issued numbers of a store. If the store was written by an earlier version, the
-    /// highest number in its files is recorded. If the node was also in a cluster, where moved
-    /// partitions are deleted, that number may have been issued twice.
+    /// Reads which partition numbers a store has issued. Stores of earlier versions lack this record,
+    /// so it is created from the highest number in the store's files. If such a store was part of a
+    /// cluster, numbers up to that one may have been issued twice, because moved partitions are
+    /// deleted.
     /// </summary>
     /// <param name="keyspace">The store.</param>
     /// <param name="highestInFiles">
@@ -39,13 +40,15 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
         var batch = new RecordBatch();
         numbers.Write(batch);
 
-        // The store must also open when the disk is full. The next start then records the numbers.
+        // A failed write is ignored, because the store must open even if the disk is full. The next
+        // start tries the write again.
         _ = keyspace.Write(batch, sync: true);
         return numbers;
     }
 
     /// <summary>
-    /// Adds the issued numbers to a batch, for example one that deletes a partition.
+    /// Adds the record of the issued partition numbers to a batch, for example to a batch that deletes
+    /// a partition.
     /// </summary>
     public void Write(RecordBatch batch)
     {

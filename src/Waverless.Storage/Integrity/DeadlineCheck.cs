@@ -41,8 +41,8 @@ internal sealed class DeadlineCheck(
     }
 
     /// <summary>
-    /// Checks the format of an index entry. Entries of replaced values are valid: they are deleted
-    /// when their deadline passes.
+    /// Checks the format of an entry in the deadline index. An entry whose value has been replaced is
+    /// not a defect, because the entry is deleted when its deadline passes.
     /// </summary>
     public void Entry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
     {

@@ -21,14 +21,15 @@ internal interface IKeyspace : IKeyspaceView
     TableLoad? BeginLoad() => null;
 
     /// <summary>
-    /// Deletes the files that contain only records in [from, to]. Other records in the range remain,
-    /// so a batch must delete the range as well. Does nothing if there are no files.
+    /// Deletes the table files whose records all lie in [from, to]. Records in other files remain, so
+    /// the caller must also delete the range with a batch. Does nothing if the keyspace does not use
+    /// files.
     /// </summary>
     /// <param name="from">First key.</param>
     /// <param name="to">Last key.</param>
     /// <param name="wasVisible">
-    /// Whether snapshots may read the records. If any snapshot is open, the files remain until the
-    /// next compaction.
+    /// Whether snapshots may read the records. If true and any snapshot is open, the files remain until
+    /// the next compaction.
     /// </param>
     void Drop(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool wasVisible) { }
 

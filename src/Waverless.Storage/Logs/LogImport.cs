@@ -7,9 +7,9 @@ using Waverless.Storage.Moves;
 namespace Waverless.Storage.Logs;
 
 /// <summary>
-/// Writes the records of a partition that is read from the shared log to the engine. The records in
-/// the log start with the partition's number on the node that wrote them, which is replaced by the
-/// number on this node.
+/// Imports a partition's records from the shared log into the local engine. Each record in the log
+/// starts with the partition number that the writing node used. The import replaces this number with
+/// the local one.
 /// </summary>
 internal sealed class LogImport(EngineContext context, uint number) : ILogReader, IDisposable
 {

@@ -31,8 +31,8 @@ internal sealed class PartitionCheckpoint(
     private volatile Task _running = Task.CompletedTask;
 
     /// <summary>
-    /// Adds the keys of the log entries that the partition was loaded from. The next checkpoint
-    /// deletes these entries, so it must contain their changes.
+    /// Marks the keys that were changed by the imported log entries for the next checkpoint. That
+    /// checkpoint deletes these entries, so it must contain their changes.
     /// </summary>
     public void Adopt(LogImport loaded)
     {
@@ -87,7 +87,7 @@ internal sealed class PartitionCheckpoint(
         }
         catch (StorageException e)
         {
-            // The log still contains these changes. The next checkpoint must write them as well.
+            // The checkpoint failed, so the next checkpoint must also write these changed keys.
             _changed.AddEarlier(changed);
             if (!_isClosed)
             {

@@ -16,12 +16,12 @@ public interface IJoinTokenStore
     ValueTask<JoinTokenRecord?> FindAsync(string id, CancellationToken ct);
 
     /// <summary>
-    /// Marks a token as used. Only one user in the whole cluster can use a token. This user can
-    /// repeat the call, for example if the response was lost. Returns false for any other user.
+    /// Marks a token as used by a joining node. Only one node can use a token. That node can repeat the
+    /// call, for example if the response was lost. Returns false for any other node.
     /// </summary>
     /// <param name="id">Id of the token.</param>
     /// <param name="user">
-    /// User of the token, identified by the SHA-256 hash of its public key in hexadecimal digits.
+    /// The joining node, identified by the SHA-256 hash of its public key in hexadecimal digits.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     ValueTask<bool> TryTakeAsync(string id, string user, CancellationToken ct);

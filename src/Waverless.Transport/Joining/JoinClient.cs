@@ -52,9 +52,10 @@ public static class JoinClient
                     TargetHost = "join",
                     EnabledSslProtocols = SslProtocols.Tls13,
                     ApplicationProtocols = [JoinMessages.Protocol],
-                    // The authority is not known yet, so any certificate is accepted here. The
-                    // proof is bound to this certificate, and Check verifies that the token's
-                    // authority has signed it.
+                    // The cluster's certificate authority is not known yet, so any server certificate
+                    // is accepted here. The join request proves possession of the token for this
+                    // certificate only. Check later verifies that the token's authority signed the
+                    // certificate.
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                         (server = certificate?.GetRawCertData() ?? []).Length > 0,
                 },

@@ -7,8 +7,8 @@ namespace Waverless.Wasm.Modules;
 
 /// <summary>
 /// Serializes a module's imports and exports, so that they can be cached with the compiled code.
-/// Reading them from the code takes a native call for each name and type. Numbers are
-/// little-endian. Texts and lists are preceded by their length.
+/// Reading them from the code takes a native call for each name and type. Numbers are little-endian.
+/// Strings and lists are preceded by their length.
 /// </summary>
 internal static class ModuleShapeCodec
 {
@@ -98,7 +98,7 @@ internal static class ModuleShapeCodec
         internal readonly bool IsWhole => !_failed && _rest.IsEmpty;
 
         /// <summary>
-        /// Reads the number of the following items. A number larger than the remaining data is
+        /// Reads the item count of a list. A count greater than the number of remaining bytes is
         /// invalid, because each item takes at least one byte.
         /// </summary>
         internal int Count()

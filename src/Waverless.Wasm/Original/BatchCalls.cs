@@ -12,7 +12,7 @@ namespace Waverless.Wasm.Original;
 internal sealed class BatchCalls
 {
     /// <summary>
-    /// Maximum length of a key in bytes that is copied from a guest. The store has a lower limit.
+    /// Maximum length in bytes of a key that is copied from a guest. The store has a lower limit.
     /// </summary>
     internal const int KeyBytesMax = 64 << 10;
 

@@ -18,9 +18,9 @@ internal static class GuestVariables
     /// <summary>Returns the environment of a guest, as <c>NAME=VALUE</c>.</summary>
     internal static IReadOnlyList<string> Of(GuestContext guest)
     {
-        // Only commands get the variables of the invocation. Other modules read them one by one through
-        // a host function, because their instances can be reused and C libraries read the environment
-        // only once.
+        // Only WASI commands get the invocation's variables in their environment. Other modules read
+        // them through a host function, because their instances can be reused and C libraries read the
+        // environment only once.
         var variables = guest.App.Abi == GuestAbi.Command ? All(guest.Call) : Own(guest.Call);
         return [.. variables.Select(variable => $"{variable.Name}={variable.Value}")];
     }

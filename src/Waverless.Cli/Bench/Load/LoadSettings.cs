@@ -4,7 +4,8 @@ namespace Waverless.Cli.Bench.Load;
 internal sealed record LoadSettings
 {
     /// <summary>
-    /// Number of calls per second. Null to use callers that wait for each response.
+    /// Fixed number of calls per second. If null, each caller sends its next call as soon as its
+    /// previous call has returned.
     /// </summary>
     public double? PerSecond { get; init; }
 

@@ -2,7 +2,10 @@ using System.Text.Json;
 
 namespace Waverless.Cli.Bench.Profiles;
 
-/// <summary>The file for <c>waverless bench --profile</c>: users that make several calls.</summary>
+/// <summary>
+/// A load profile for <c>waverless bench --profile</c>. It defines the number of simulated users and
+/// the calls that they make.
+/// </summary>
 internal sealed record LoadProfile
 {
     /// <summary>Numbers of users over time. The number changes linearly within a stage.</summary>
@@ -36,7 +39,7 @@ internal sealed record ProfileCall
     public string? Type { get; init; }
 
     /// <summary>
-    /// How often users make this call, relative to the other calls. Null for 1.
+    /// How often users make this call, relative to the other calls. Null means a weight of 1.
     /// </summary>
     public double? Share { get; init; }
 

@@ -13,7 +13,7 @@ public sealed record FunctionRetry
     public RetryRule Always { get; init; } = RetryRule.Inherited;
 
     /// <summary>
-    /// Rules for individual error classes. Values that such a rule does not set come from
+    /// Rules for individual error classes. Each rule inherits its unset values from
     /// <see cref="Always"/>.
     /// </summary>
     public ImmutableSortedDictionary<ErrorClass, RetryRule> On { get; init; } =

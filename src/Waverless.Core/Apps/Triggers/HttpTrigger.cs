@@ -28,7 +28,7 @@ public sealed record HttpTrigger(HttpVerb Verb, CallKind Call)
             _ => "PATCH",
         };
 
-    /// <summary>Returns the path of the requests, with the parameters of the route.</summary>
+    /// <summary>Returns the full path template of the trigger, including any route parameters.</summary>
     /// <param name="function">Address of the function.</param>
     internal string PathOf(FunctionAddress function) =>
         Route is null ? $"/{function}"

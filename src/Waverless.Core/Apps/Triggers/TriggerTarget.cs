@@ -22,8 +22,9 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     public bool ValueAtEvent { get; init; }
 
     /// <summary>
-    /// Key patterns that the app owning the keys shares with the function's app. Uninitialized if the
-    /// function's app owns the keys, in which case all keys are allowed.
+    /// Key patterns that another app shares with the function's app, if the trigger refers to that
+    /// app's keys. Uninitialized if the trigger refers to the keys of the function's own app, which are
+    /// all allowed.
     /// </summary>
     public ImmutableArray<AppShare> Shares { get; init; }
 

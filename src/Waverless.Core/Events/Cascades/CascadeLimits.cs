@@ -9,7 +9,8 @@ internal static class CascadeLimits
     public const int DepthMax = 10_000;
 
     /// <summary>
-    /// Maximum number of ended events that a cascade records, to ignore repeated reports.
+    /// Maximum number of ended events whose ids a cascade keeps. The ids are used to ignore duplicate
+    /// reports that an event has ended.
     /// </summary>
     public const int EndedMax = 65_536;
 

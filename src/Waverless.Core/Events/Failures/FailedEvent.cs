@@ -38,7 +38,7 @@ public sealed record FailedEvent
     /// <summary>Text of the last error.</summary>
     public string Reason { get; init; } = "";
 
-    /// <summary>Errors of the first and the latest attempts, oldest first.</summary>
+    /// <summary>Errors of the first attempt and of the most recent attempts, oldest first.</summary>
     public IReadOnlyList<EventError> Errors { get; init; } = [];
 
     /// <summary>Payload as UTF-8 text.</summary>

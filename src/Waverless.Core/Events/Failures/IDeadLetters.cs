@@ -41,9 +41,9 @@ public interface IDeadLetters
     ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default);
 
     /// <summary>
-    /// Runs the event of a dead letter again. One commit deletes the dead letter and makes its
-    /// event ready. Returns false if the dead letter does not exist, or if it is parked while
-    /// another event with the same key is running.
+    /// Runs the event of a dead letter again. A single commit deletes the dead letter and queues its
+    /// event. Returns false if the dead letter does not exist. Also returns false for a parked event
+    /// while another event with the same key is running.
     /// </summary>
     /// <param name="id">Id of the dead letter.</param>
     /// <param name="ct">Cancels the operation before the commit.</param>

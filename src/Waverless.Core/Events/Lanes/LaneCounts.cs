@@ -1,12 +1,16 @@
 namespace Waverless.Events;
 
-/// <summary>Number and size of a lane's events in memory.</summary>
+/// <summary>
+/// Number and size of the events that a lane (a function's event queue) holds in memory.
+/// </summary>
 /// <param name="Ready">Number of events that are waiting to run.</param>
 /// <param name="Postponed">Number of events that wait for a retry or are being retried.</param>
 /// <param name="Delayed">Number of delayed messages that are ready and have not ended.</param>
 internal readonly record struct LaneCounts(int Ready, int Postponed, int Delayed)
 {
-    /// <summary>Estimated size in bytes of the largest of the three groups.</summary>
+    /// <summary>
+    /// Estimated size in bytes of the ready, the postponed or the delayed events, whichever is largest.
+    /// </summary>
     public long Bytes { get; init; }
 
     /// <summary>

@@ -59,9 +59,9 @@ internal sealed class PendingEvent
     public bool RunsAlone { get; set; }
 
     /// <summary>
-    /// Whether another run can also end the event. This is the case if the event was sent to
-    /// another node, or if an earlier process or owner may have started it. The commit that ends
-    /// the event then requires that the event's record still exists.
+    /// Whether a duplicate run might complete the event first. This is possible if the event was sent
+    /// to another node, or if an earlier process or partition owner may have started it. If true, the
+    /// commit that completes the event succeeds only if the event's record still exists.
     /// </summary>
     public bool IsDoubtful { get; set; }
 
@@ -71,10 +71,12 @@ internal sealed class PendingEvent
     /// <summary>The current attempt of the job. Null if there is none.</summary>
     public JobRun? Run { get; set; }
 
-    /// <summary>Whether the event holds its ordering key and can run at once.</summary>
+    /// <summary>
+    /// Whether the event can run without waiting for an earlier event with the same ordering key.
+    /// </summary>
     public bool HoldsKey { get; set; }
 
-    /// <summary>Whether the event follows another event with the same ordering key in its batch.</summary>
+    /// <summary>Whether an earlier event in the same batch has the same ordering key.</summary>
     public bool IsBehind { get; set; }
 
     /// <summary>
@@ -88,8 +90,8 @@ internal sealed class PendingEvent
         && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
-    /// Returns the time of the retry in Unix milliseconds. If the clock was ahead when the last
-    /// attempt failed, the retry delay starts at the current time.
+    /// Returns the due time of the event's retry, in Unix milliseconds. If the time of the last failure
+    /// is in the future because the clock was wrong, the retry delay is counted from the current time.
     /// </summary>
     public long DueBy(long nowMs, long dueMs) =>
         Record.Errors is [.., var last]

@@ -4,20 +4,20 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks held ordering keys that have more events than fit into memory. Reads skip these events,
-/// so that they do not delay events with other keys. When all events of a key in memory have ended,
-/// its next events are read. Not thread-safe: callers hold the lock of the lane.
+/// Tracks ordering keys that have more waiting events than fit into memory. The lane leaves the excess
+/// events on disk, so that they do not delay events with other keys. It loads the next events of a key
+/// when the key has no more events in memory. Not thread-safe: callers must hold the lane's lock.
 /// </summary>
 internal sealed class SpilledKeys
 {
-    // First skipped position of each key, by priority.
+    // For each ordering key and priority, the position of the first event that was left on disk.
     private readonly Dictionary<KvKey, SortedList<byte, EventPosition>> _from = [];
     private readonly Queue<KvKey> _wanted = new();
     private SkippedKeyRead? _reading;
 
     public int Count => _from.Count;
 
-    /// <summary>Whether the next events of a key must be read.</summary>
+    /// <summary>Whether any ordering key is waiting for its next events to be loaded from disk.</summary>
     public bool HasWanted => _wanted.Count > 0;
 
     public bool Contains(in KvKey key) => _from.ContainsKey(key);
@@ -40,7 +40,8 @@ internal sealed class SpilledKeys
     public void Want(in KvKey key) => _wanted.Enqueue(key);
 
     /// <summary>
-    /// Starts to read the next events of a requested key. Each read returns events of one priority.
+    /// Starts to load events from disk for the next key that was passed to <see cref="Want"/>. Each
+    /// read returns events of one priority.
     /// </summary>
     public SkippedKeyRead BeginRead(LaneFrontier frontier)
     {
@@ -54,8 +55,9 @@ internal sealed class SpilledKeys
     }
 
     /// <summary>
-    /// Ends the read. <paramref name="rest"/> is the position of the first skipped event that stays
-    /// on disk. Null if there is none.
+    /// Ends the read that <see cref="BeginRead"/> started. <paramref name="rest"/> is the position of
+    /// the key's first event that is still on disk, or null if the read has loaded all events in its
+    /// range.
     /// </summary>
     public void EndRead(EventPosition? rest)
     {
@@ -100,7 +102,7 @@ internal sealed class SpilledKeys
 /// <param name="Key">The ordering key.</param>
 /// <param name="Start">Position of the first skipped event.</param>
 /// <param name="End">
-/// Highest position that had been in memory when the read started. The regular reads of the lane
+/// Highest position that the lane had loaded when this read started. The regular reads of the lane
 /// return all later events.
 /// </param>
 internal readonly record struct SkippedKeyRead(KvKey Key, EventPosition Start, EventPosition End)

@@ -72,8 +72,8 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     }
 
     /// <summary>
-    /// Prevents further events of a partition from starting, waits for the running events for a
-    /// limited time, and writes the completions.
+    /// Prevents further events of a partition from starting, and waits for the running events for a
+    /// limited time. Then records in the store which events have completed.
     /// </summary>
     public async Task HoldAsync(PartitionId partition, TimeSpan longest)
     {

@@ -15,7 +15,10 @@ internal sealed class Backlog(long softMax, long hardMax)
 
     private readonly ConcurrentDictionary<string, Counter> _counters = new(StringComparer.Ordinal);
 
-    /// <summary>Number of events of each app that has had events since the node started.</summary>
+    /// <summary>
+    /// Current number of waiting and running events per app. Omits apps that have had no events since
+    /// the node started.
+    /// </summary>
     public IEnumerable<(string App, long Count)> All =>
         _counters.Select(item => (item.Key, Volatile.Read(ref item.Value.Count)));
 
@@ -26,9 +29,9 @@ internal sealed class Backlog(long softMax, long hardMax)
         Interlocked.Add(ref _counters.GetOrAdd(app, static _ => new Counter()).Count, count);
 
     /// <summary>
-    /// Sets whether an app has suspended functions. If so, only the hard limit applies. The events
-    /// of suspended functions accumulate, so that the app would otherwise soon reach the soft limit
-    /// and all calls would be rejected.
+    /// Sets whether an app has suspended functions. If it has, only the hard limit applies. Otherwise,
+    /// the accumulating events of these functions would soon reach the soft limit, and all calls to the
+    /// app would be rejected.
     /// </summary>
     public void SetSuspended(string app, bool isSuspended) =>
         Volatile.Write(

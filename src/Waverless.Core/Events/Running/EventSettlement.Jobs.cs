@@ -5,7 +5,7 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <content>Ends the events of jobs together with the status of the jobs.</content>
+/// <content>Ends a job's event and updates the job's status together.</content>
 internal sealed partial class EventSettlement
 {
     /// <summary>Processes the outcome of a job whose completion is not committed yet.</summary>

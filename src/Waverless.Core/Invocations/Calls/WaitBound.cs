@@ -31,7 +31,7 @@ internal sealed class WaitBound : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The wait ended at the same time.
+            // The wait has already ended, so there is nothing to cancel.
         }
     }
 

@@ -12,8 +12,9 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Registers a wait. Returns false if the wait would cause a deadlock: it would block the last free
-    /// thread, and a call that holds one of the awaited slots needs a thread to finish.
+    /// Registers that a guest thread waits for a free slot of a called function. Returns false if the
+    /// wait would cause a deadlock. This happens if the last free thread would block while a call that
+    /// holds one of the awaited slots is itself waiting for a thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

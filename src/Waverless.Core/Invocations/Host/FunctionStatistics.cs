@@ -37,7 +37,8 @@ internal sealed class FunctionStatistics(TimeProvider time)
     public bool IsQuick => _runs >= SamplesMin && _slow * 100L < _runs;
 
     /// <summary>
-    /// Whether the function is quick and has not blocked a caller's thread recently.
+    /// Whether <see cref="IsQuick"/> is true and the function has not blocked a caller's thread
+    /// recently.
     /// </summary>
     public bool IsShort => _penalty == 0 && IsQuick;
 

@@ -7,9 +7,9 @@ namespace Waverless.Invocations;
 internal sealed partial class InvocationHost
 {
     /// <summary>
-    /// Value that the partition's owner sent with the event. It is discarded if the function uses
-    /// other keys, locks or functions before it reads its own key, because the value may then be
-    /// out of date.
+    /// Value of the key that triggered the function, which the partition's owner sent with the event.
+    /// The value is discarded if the function first accesses other keys, takes a lock or calls a
+    /// function, because it may then be out of date.
     /// </summary>
     private CarriedValue? Carried => _call.Claim?.Value;
 
@@ -17,8 +17,8 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.Got(Call.Address.App, began, read.Length);
 
-        // The reads are also measured on the partition's owner, to estimate the cost of running the
-        // function on another node.
+        // A small value of the triggering key can be sent with the event. This is recorded even on the
+        // partition's owner, to estimate the cost of running the function on another node.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.Read(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.Read(key.Span, read.Number);

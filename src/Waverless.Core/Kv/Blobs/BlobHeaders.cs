@@ -4,9 +4,9 @@ using System.Text;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Content type and file name of a blob. The record is stored among the blob's chunks, so that nodes with
-/// an older version ignore it on reads and delete it with the blob. Format: version (1 byte), then both
-/// texts in UTF-8, separated by a line feed. An empty text means null.
+/// Content type and file name of a blob. The record is stored among the blob's chunks, so that nodes
+/// with an older version ignore it on reads and delete it with the blob. Format: version (1 byte), then
+/// both strings in UTF-8, separated by a line feed. An empty string means null.
 /// </summary>
 internal readonly record struct BlobHeaders(string? ContentType, string? FileName)
 {
@@ -16,14 +16,16 @@ internal readonly record struct BlobHeaders(string? ContentType, string? FileNam
     private const byte Version = 1;
     private const char Separator = '\n';
 
-    /// <summary>Whether both texts are missing, so that no record is needed.</summary>
+    /// <summary>
+    /// Whether the content type and the file name are both null, so that no record is needed.
+    /// </summary>
     public bool IsEmpty => ContentType is null && FileName is null;
 
     /// <summary>
-    /// Validates and returns a content type or file name. Returns null if the text is empty.
+    /// Validates and returns a content type or file name. Returns null for an empty string.
     /// </summary>
     /// <exception cref="ArgumentException">
-    /// The text is too long, or contains control characters, which are invalid in HTTP headers.
+    /// The string is too long, or contains control characters, which are invalid in HTTP headers.
     /// </exception>
     public static string? Check(string? text, string name) =>
         text is { Length: > CharactersMax } || text?.Any(char.IsControl) == true

@@ -3,9 +3,9 @@ using System.Buffers;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Reads any part of a blob or of another value. The content does not change while the reader is
-/// open, even if the key is changed or deleted. The store keeps the content on disk until the
-/// reader is disposed. Not thread-safe.
+/// Provides random read access to a key's value, which can be a blob or a regular value. The content
+/// does not change while the reader is open, even if the key is changed or deleted. The store keeps the
+/// content on disk until the reader is disposed. Not thread-safe.
 /// </summary>
 public sealed class KvBlobReader : IDisposable
 {

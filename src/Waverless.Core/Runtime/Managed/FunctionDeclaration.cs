@@ -18,7 +18,7 @@ internal sealed record FunctionDeclaration(
     /// <summary>Whether the function reads parameters from the query string of requests.</summary>
     public bool ReadsQuery { get; init; }
 
-    /// <summary>Other parts of HTTP requests that the function reads.</summary>
+    /// <summary>The request headers that the function reads, and whether it reads the user.</summary>
     public RequestNeeds Reads { get; init; } = RequestNeeds.None;
 
     /// <summary>Authorization that HTTP requests to the function need.</summary>

@@ -22,7 +22,7 @@ internal static class InvocationOutcome
         return caller.IsCancellationRequested ? Cancelled(call) : null;
     }
 
-    /// <summary>Returns the result of an invocation whose token was cancelled.</summary>
+    /// <summary>Returns the result of an invocation that was cancelled or has timed out.</summary>
     public static InvocationResult OfToken(
         ManagedEnvironment environment,
         Invocation call,

@@ -4,15 +4,15 @@ using Waverless.Binary;
 namespace Waverless.Scheduling.Characters;
 
 /// <summary>
-/// Reads and writes the function statistics that nodes exchange: how often each value occurred
-/// since the last report. A lost report only reduces the number of samples, so receivers do not
-/// have to track the sender.
+/// Reads and writes the function statistics that nodes exchange. A report contains histograms of the
+/// samples since the previous report. A lost report only reduces the number of samples, so receivers
+/// keep no state per sender.
 /// </summary>
 /// <remarks>
-/// Each entry contains the hash of the function (8 bytes), the hash of its app (8), the measure
-/// (1), for an edge the hashes of the target and its app (8 each), the number of buckets (1), and
-/// for each bucket the distance from the previous one (1) and the count (LEB128). If not all
-/// functions fit, the next report continues where this one ended.
+/// Each entry contains the hash of the function (8 bytes), the hash of its app (8), the measure (1),
+/// for an edge to another function the hashes of that function and its app (8 each), the number of
+/// buckets (1), and for each bucket the distance from the previous one (1) and the count (LEB128). If
+/// not all functions fit, the next report continues where this one ended.
 /// </remarks>
 internal sealed class FunctionStatisticsCodec
 {

@@ -12,11 +12,11 @@ internal static class WarmLimits
     public const int NodeInstancesMax = 256;
 
     /// <summary>
-    /// Maximum number of apps that are warmed at the same time. Further apps wait for the next run.
+    /// Maximum number of apps that are warmed at the same time. Further apps are warmed later.
     /// </summary>
     public const int WarmingsMax = 8;
 
-    /// <summary>Number of seconds without a run after which an app is not kept warm.</summary>
+    /// <summary>Default number of seconds after which an idle app is no longer kept warm.</summary>
     public const int IdleSeconds = 60;
 
     /// <summary>

@@ -8,7 +8,7 @@ internal sealed partial class WorkflowRun
     private readonly Dictionary<string, bool> _changes = new(StringComparer.Ordinal);
     private int? _version;
 
-    /// <summary>Returns whether the workflow runs the changed code.</summary>
+    /// <summary>Returns whether this workflow takes the new code path of the named code change.</summary>
     public bool HasChanged(string name)
     {
         DemandCurrent();
@@ -43,7 +43,8 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Returns the version with which the workflow began. Stops the workflow if the code lacks this version.
+    /// Returns the code version with which the workflow began. Stops the workflow if the current code
+    /// does not support that version.
     /// </summary>
     public int VersionOf(int current, int oldest)
     {
@@ -99,9 +100,11 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>Stops the workflow because its code does not match the recorded history.</summary>
-    /// <param name="instead">Description of what the code does.</param>
+    /// <param name="instead">
+    /// Description of the action that the code took instead of the recorded one.
+    /// </param>
     /// <param name="recordedAt">
-    /// Position of the item that the code should begin. Null for the next one.
+    /// Index of the history item that was expected. Null for the next item in the history.
     /// </param>
     private void Diverge(string instead, int? recordedAt = null)
     {

@@ -65,8 +65,8 @@ internal sealed partial class WorkflowTurn
         }
         finally
         {
-            // Waits for all running steps. After a failed commit, the message is processed again, and steps
-            // of this attempt must have ended by then.
+            // Wait for all running steps. If a commit has failed, this turn of the workflow is
+            // repeated, and the steps of the failed attempt must have ended by then.
             while (_running > 0)
             {
                 _abandoned?.Cancel();
@@ -91,8 +91,8 @@ internal sealed partial class WorkflowTurn
             _ = ExecuteAsync(step, scope, usesSql, _abandoned.Token);
             if (!usesSql && scope.Transaction is not null)
             {
-                // Starts no further step for now. This step holds a database connection, and the next step
-                // could block this thread while it waits for that connection.
+                // Do not start more steps for now. This step holds a database connection, and the next
+                // step could block this thread by waiting for that connection.
                 return;
             }
         }
@@ -140,8 +140,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Passes the outcome of a step to the code. Returns false if the step must run again, because the node
-    /// cancelled it.
+    /// Passes the outcome of a step to the workflow's code. Returns false if the step must run again,
+    /// because the node cancelled it.
     /// </summary>
     private async ValueTask<bool> RecordAsync(StepEnd end)
     {
@@ -191,7 +191,7 @@ internal sealed partial class WorkflowTurn
         signal?.SetResult();
     }
 
-    /// <summary>Returns a step that has ended. Null if there is none.</summary>
+    /// <summary>Dequeues the outcome of a finished step. Returns null if the queue is empty.</summary>
     private StepEnd? TakeEnd()
     {
         lock (_ended)

@@ -6,7 +6,7 @@ using Waverless.Views;
 namespace Waverless.Hosting.Views;
 
 /// <summary>
-/// Merges the time series of several nodes. Steps without data are filled with zeros.
+/// Merges the time series of several nodes. Intervals without data are filled with zeros.
 /// </summary>
 internal sealed class SeriesMerge(TimeProvider time) : IViewMerge
 {
@@ -43,7 +43,7 @@ internal sealed class SeriesMerge(TimeProvider time) : IViewMerge
         json.WriteString("from", NodeFacts.Utc(DateTimeOffset.FromUnixTimeSeconds(start)));
         json.WriteStartArray(Points);
 
-        // The current step is incomplete and would look like a drop, so it is left out.
+        // Omit the current interval. It is incomplete, so a chart would show a false drop.
         for (var at = start; at + length <= now.ToUnixTimeSeconds(); at += length)
         {
             json.WriteStartObject();

@@ -123,7 +123,10 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
             );
     }
 
-    /// <summary>Hides the sensitive fields of the workflow, and of the function that a step calls.</summary>
+    /// <summary>
+    /// Masks sensitive fields in the input and result of a step. These are the fields that the workflow
+    /// or the called function declares as sensitive.
+    /// </summary>
     private WorkflowStep Masked(WorkflowStep step, string function)
     {
         var called = step.Kind == "call" ? step.Name : function;

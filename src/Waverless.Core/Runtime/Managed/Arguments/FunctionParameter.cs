@@ -31,9 +31,9 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     public static FunctionParameter[] Of(Delegate function)
     {
-        // The types are taken from the delegate, because variance can make them more specific than
-        // those of the method. The names and attributes are taken from the method, which has one
-        // more parameter if the delegate is closed over its first argument.
+        // Parameter types come from the delegate type, because variance can make them more specific
+        // than the method's. Names and attributes come from the target method. That method has an
+        // additional first parameter if the delegate is closed over its first argument.
         var wanted = function.GetType().GetMethod("Invoke")!.GetParameters();
         var declared = function.Method.GetParameters();
         var first = declared.Length - wanted.Length;

@@ -15,7 +15,8 @@ internal static class KeyPartArgument
     /// Binds a parameter. Returns null if no placeholder has the name of the parameter.
     /// </summary>
     /// <exception cref="SignatureException">
-    /// A placeholder has the name of the parameter, but the parameter's type does not support it.
+    /// The parameter has the name of a placeholder, but its type cannot be parsed from a string, or it is
+    /// required although only some of the key patterns contain the placeholder.
     /// </exception>
     public static ParameterBinder? TryBind(
         FunctionParameter parameter,

@@ -24,7 +24,7 @@ internal static class PayloadArgument
         || type == typeof(ReadOnlySequence<byte>)
         || type == typeof(Payload);
 
-    /// <summary>Binds the parameter.</summary>
+    /// <summary>Creates a binder that passes the payload to the given parameter.</summary>
     /// <exception cref="SignatureException">The type cannot be deserialized from JSON.</exception>
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     [RequiresDynamicCode(DelegateBinding.Reflects)]

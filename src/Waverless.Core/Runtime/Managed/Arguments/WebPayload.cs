@@ -146,7 +146,7 @@ internal static class WebPayload
     public static bool HasNoBody(InvocationRequest? request) =>
         request?.HttpMethod is { } method && HasNoBody(method);
 
-    /// <summary>Returns whether requests with a method have no body.</summary>
+    /// <summary>Returns whether the HTTP method is GET or HEAD, whose requests have no body.</summary>
     public static bool HasNoBody(string method) =>
         method.Equals("GET", StringComparison.OrdinalIgnoreCase)
         || method.Equals("HEAD", StringComparison.OrdinalIgnoreCase);

@@ -6,7 +6,7 @@ namespace Waverless.Runtime.Managed;
 /// <summary>A pool of reusable deadline sources. Thread-safe.</summary>
 internal sealed class DeadlineSourcePool(TimeProvider time, ILogger log) : IDisposable
 {
-    /// <summary>Maximum number of sources in the pool.</summary>
+    /// <summary>Maximum number of <see cref="DeadlineSource"/> instances in the pool.</summary>
     public const int KeptMax = 64;
 
     private readonly DeadlineSource?[] _kept = new DeadlineSource?[KeptMax];
@@ -19,8 +19,8 @@ internal sealed class DeadlineSourcePool(TimeProvider time, ILogger log) : IDisp
     }
 
     /// <summary>
-    /// Returns a source to the pool. The source must not be used any more. It is disposed if it
-    /// cannot be reused.
+    /// Returns a <see cref="DeadlineSource"/> to the pool, or disposes it if it cannot be reused. The
+    /// caller must not use it afterwards.
     /// </summary>
     public void Return(DeadlineSource source)
     {
