@@ -92,7 +92,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
         var app = version.App;
         if (OperatingSystem.IsWindows())
         {
-            throw Reject(app, "processes are run on Linux and macOS only.");
+            throw Reject(app, "programs can run only on Linux and macOS.");
         }
 
         var folder = await Task.Run(() => _folders.Provide(package), ct);

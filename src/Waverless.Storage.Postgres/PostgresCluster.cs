@@ -111,7 +111,7 @@ internal sealed class PostgresCluster(
                 if (time.GetElapsedTime(began) > StartMax)
                 {
                     throw new ClusterSetupException(
-                        $"{e.Message} The host has tried it for {StartMax.TotalSeconds:0} s.",
+                        $"{e.Message} The host stopped retrying after {StartMax.TotalSeconds:0} s.",
                         e
                     );
                 }

@@ -47,7 +47,7 @@ internal static class AccessRules
         if (services.GetService<IAuthorizationPolicyProvider>() is not { } policies)
         {
             throw new InvalidOperationException(
-                $"The function '{function}' requires authorization, but the host has none; expected "
+                $"The function '{function}' requires authorization, but the host has not added it; call "
                     + "'builder.Services.AddAuthorization()'."
             );
         }

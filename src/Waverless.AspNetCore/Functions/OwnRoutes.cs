@@ -92,7 +92,7 @@ internal static class OwnRoutes
             {
                 throw new InvalidOperationException(
                     $"The functions '{first!.Function}' and '{one.Function}' have the same route: "
-                        + $"{one.Trigger.Method} {one.Path}. Expected a route of its own for each."
+                        + $"{one.Trigger.Method} {one.Path}. Give each function a different route."
                 );
             }
 

@@ -21,7 +21,7 @@ internal static class GlobalOptions
         new("--key")
         {
             Description =
-                $"The API key. Default: ${KeyVariable}, which other users of the machine cannot read",
+                $"The API key. Default: ${KeyVariable} (safer, because other users can see command lines)",
             HelpName = "KEY",
             Recursive = true,
         };

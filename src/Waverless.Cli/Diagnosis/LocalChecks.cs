@@ -57,10 +57,10 @@ internal static class LocalChecks
 
     private static Finding Groups() =>
         File.Exists(ControlGroups)
-            ? new Finding("control groups", Standing.Ok, "Version 2 is available.")
-            : new Finding("control groups", Standing.Unavailable, "Version 2 is not available.")
+            ? new Finding("control groups", Standing.Ok, "cgroup v2 is available.")
+            : new Finding("control groups", Standing.Unavailable, "cgroup v2 is not available.")
             {
-                Means = "The memory and the tasks of apps that run as processes are not limited.",
+                Means = "Apps that run as processes have no limits on memory and thread count.",
                 Fix = "On Linux, boot with systemd.unified_cgroup_hierarchy=1.",
             };
 

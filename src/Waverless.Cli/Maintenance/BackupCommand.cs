@@ -13,7 +13,7 @@ internal static class BackupCommand
         var name = new Argument<string?>("name")
         {
             Description =
-                "The folder name of the backup in the node's BackupFolder. Default: the time",
+                "The folder name of the backup in the node's BackupFolder. Default: the current time",
             Arity = ArgumentArity.ZeroOrOne,
         };
         return new ToolCommand(

@@ -24,13 +24,13 @@ internal static class RepairCommand
         var yes = new Option<bool>("--yes")
         {
             Description =
-                "Repairs the store. Without it, the command only lists the data that would be lost",
+                "Repairs the store. By default, the command only lists the data that would be lost",
         };
         var anew = new Option<bool>("--anew")
         {
             Description =
-                "Lets a node of a cluster use a folder that was restored from an old copy. All data "
-                + "written since then is lost",
+                "Lets a cluster node use a folder restored from an old copy. Data "
+                + "newer than the copy is lost",
         };
         return new ToolCommand(
             "repair",

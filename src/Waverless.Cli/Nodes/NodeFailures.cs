@@ -114,7 +114,7 @@ internal static class NodeFailures
         code switch
         {
             "api_key_missing" or "api_key_wrong" =>
-                "Set the API key with WAVERLESS_KEY or --key. It is in the host's configuration.",
+                "Set the API key with WAVERLESS_KEY or --key. The key is in the host's configuration.",
             "remote_management_off" =>
                 "Run the tool on the node's machine, or configure an API key in the host "
                     + "(WaverlessHttpOptions.ApiKeys).",

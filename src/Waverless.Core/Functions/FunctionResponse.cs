@@ -157,7 +157,7 @@ public sealed class FunctionResponse
         if (HeaderRules.IsFraming(name))
         {
             throw new ArgumentException(
-                $"The server sets the header '{name}'; expected another one.",
+                $"The header '{name}' cannot be set by a function, because the server sets it.",
                 nameof(name)
             );
         }

@@ -45,7 +45,7 @@ internal static class DatabaseFailure
             or PostgresErrorCodes.DeadlockDetected
             or PostgresErrorCodes.LockNotAvailable => new TransactionFailure(
                 InvocationStatus.Conflict,
-                $"Its SQL conflicted with another transaction: {error.MessageText} "
+                $"The function's SQL conflicted with another transaction: {error.MessageText} "
                     + $"({error.SqlState})."
             ),
             PostgresErrorCodes.InFailedSqlTransaction => new TransactionFailure(
@@ -62,7 +62,7 @@ internal static class DatabaseFailure
             ),
             _ => new TransactionFailure(
                 InvocationStatus.Failed,
-                $"The database rejected its SQL: {error.MessageText} ({error.SqlState})."
+                $"The database rejected the function's SQL: {error.MessageText} ({error.SqlState})."
             ),
         };
 }

@@ -21,7 +21,7 @@ internal static class BackupReader
             using var file = File.OpenRead(path);
             if (file.Length > ManifestBytesMax)
             {
-                throw Invalid(folder, $"its manifest has {file.Length} bytes");
+                throw Invalid(folder, $"its manifest is too large ({file.Length} bytes)");
             }
 
             return Check(

@@ -42,7 +42,7 @@ public sealed partial class FunctionBuilder
 
             if (name == _address.Function)
             {
-                throw Bad($"Its former name '{name}' is its current one; expected another name.");
+                throw Bad($"Its former name '{name}' equals its current name; expected a different name.");
             }
 
             _formerNames.Add(name);

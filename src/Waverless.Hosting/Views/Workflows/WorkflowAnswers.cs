@@ -105,7 +105,7 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
         {
             return ViewAnswer.Refuse(
                 ViewAnswer.BadRequest,
-                "A new input needs a step from which the workflow runs again; use step 0 for the start."
+                "A retry with new input needs a step to restart from; use step 0 for the beginning."
             );
         }
 
