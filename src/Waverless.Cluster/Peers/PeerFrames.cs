@@ -73,7 +73,7 @@ internal static class PeerFrames
                 reader.AdvanceTo(buffer.End);
                 return isWhole
                     ? false
-                    : throw new InvalidDataException("The stream ended in the middle of a message.");
+                    : throw new InvalidDataException("The stream ended with an incomplete frame.");
             }
 
             reader.AdvanceTo(buffer.Start, buffer.End);

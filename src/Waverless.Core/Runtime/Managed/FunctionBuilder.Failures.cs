@@ -42,7 +42,7 @@ public sealed partial class FunctionBuilder
 
             if (name == _address.Function)
             {
-                throw Bad($"Its former name '{name}' equals its current name; expected a different name.");
+                throw Bad($"Its former name '{name}' is its current name; expected another name.");
             }
 
             _formerNames.Add(name);
