@@ -34,10 +34,11 @@ internal static class HealthRoutes
             .AllowAnonymous();
 
     /// <summary>
-    /// Maps <c>/health</c> so that a <c>/health</c> route of the host takes precedence, but a fallback
-    /// route does not. The pattern is a constrained parameter, which ranks below literal routes, and the
-    /// route's order ranks it below routes with parameters. If the node owns the root, the route keeps the
-    /// default order, because <c>/{app}</c> also matches this path.
+    /// Maps <c>/health</c> with a lower priority than the host's own routes, but a higher priority
+    /// than its fallback routes. The pattern is a constrained parameter, so literal routes take
+    /// precedence. A high order value also lets routes with parameters take precedence. With
+    /// <see cref="WaverlessHttpOptions.OwnsRoot"/>, the order is 0, because <c>/{app}</c> would
+    /// otherwise handle this path.
     /// </summary>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

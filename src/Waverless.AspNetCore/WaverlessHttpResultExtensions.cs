@@ -5,7 +5,9 @@ using Waverless.Invocations;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Returns results of functions from the host's own endpoints.</summary>
+/// <summary>
+/// Extension methods that let the host's own endpoints return the result of a function.
+/// </summary>
 public static class WaverlessHttpResultExtensions
 {
     /// <summary>

@@ -40,9 +40,7 @@ internal sealed class ClusterConnection : IClusterConnection
     /// <param name="cluster">The dependencies that only a cluster node has.</param>
     /// <param name="catalog">The apps that are deployed on the node.</param>
     /// <param name="bootId">Identifies this start of the node.</param>
-    /// <param name="warming">
-    /// The measurements of the node's functions and its warm instances.
-    /// </param>
+    /// <param name="warming">Measures the node's functions and keeps instances warm.</param>
     /// <param name="spans">
     /// Creates trace spans for invocations that other nodes run for this one.
     /// </param>
@@ -161,7 +159,8 @@ internal sealed class ClusterConnection : IClusterConnection
     }
 
     /// <summary>
-    /// Returns the available nodes. The node with the metadata is always included and comes first.
+    /// Returns the available nodes. The node that stores the cluster's metadata is always included
+    /// and comes first.
     /// </summary>
     public IEnumerable<ClusterNode> Known() =>
         Members
@@ -204,7 +203,9 @@ internal sealed class ClusterConnection : IClusterConnection
 
     public void Dispose() => _stopping.Dispose();
 
-    /// <summary>Returns the deployed version of an app. Null if it is not deployed here.</summary>
+    /// <summary>
+    /// Returns the version of an app that is deployed on this node. Null if there is none.
+    /// </summary>
     public DeployedApp? InService(string app) => _catalog.Current.Apps.GetValueOrDefault(app);
 
     /// <summary>
@@ -216,7 +217,7 @@ internal sealed class ClusterConnection : IClusterConnection
     {
         if (cluster.Database is not null)
         {
-            // The registry in the database contains the owners.
+            // The owners of the partitions are read from the registry in the database.
             return new(cluster.Self, default, InitialMap.Unknown(default));
         }
 
@@ -227,7 +228,7 @@ internal sealed class ClusterConnection : IClusterConnection
         }
 
         // The other nodes started earlier. This node cannot find the owners of partitions until the
-        // coordinator sends the map.
+        // coordinator sends the partition map.
         var keeper = CoordinatorOf(cluster.Nodes.RemoveAll(node => node.Id == cluster.Self));
         return new(cluster.Self, keeper, InitialMap.Unknown(keeper));
     }
@@ -263,8 +264,8 @@ internal sealed class ClusterConnection : IClusterConnection
     }
 
     /// <summary>
-    /// Reports this node's load to the cluster, and updates the view with the reports of the other
-    /// nodes.
+    /// Reports this node's load to the cluster, and updates the local view of the cluster with the
+    /// load that the other nodes have reported.
     /// </summary>
     private void Report(NodeLoad load)
     {

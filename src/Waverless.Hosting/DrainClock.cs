@@ -49,7 +49,7 @@ internal sealed class DrainClock : IDisposable
     }
 
     /// <summary>
-    /// Does not dispose the token source, because running calls may still use the token.
+    /// Stops the timer. The token source is not disposed, because running calls may still use its token.
     /// </summary>
     public void Dispose()
     {

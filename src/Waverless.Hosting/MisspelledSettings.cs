@@ -18,7 +18,9 @@ internal static class MisspelledSettings
         .. _sections,
     ];
 
-    /// <summary>Returns the misspelled settings with those that were probably meant.</summary>
+    /// <summary>
+    /// Returns each misspelled setting name together with the name that was probably meant.
+    /// </summary>
     public static IEnumerable<(string Found, string Meant)> Find(IConfiguration section) =>
         from key in section.GetChildren().Select(child => child.Key)
         where !_known.Contains(key, StringComparer.OrdinalIgnoreCase)

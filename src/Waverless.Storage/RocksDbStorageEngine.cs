@@ -85,8 +85,8 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
             _backup = new EngineBackup(database, options.Folder, time);
             var metrics = options.Meters is { } meters ? new StorageMetrics(meters, time) : null;
 
-            // Without the disk guard, because a node must open on a full disk, so that its data can
-            // be read.
+            // This keyspace has no check for free disk space. The store must open even on a full
+            // disk, so that its data can be read.
             var unguarded = new RocksKeyspace(database, options.Folder);
             var life = StoreHeader.Open(unguarded, options.Folder, time.GetUtcNow(), Guid.NewGuid);
             SkipLostRevisions(database, unguarded, time.GetUtcNow());

@@ -24,10 +24,10 @@ public static class StoreRepair
         Task.Run(() => new LogRepair(folder).Inspect(), ct);
 
     /// <summary>
-    /// Copies the log files to a folder next to the store, then truncates the log before the
-    /// damage. The store gets a new incarnation. Its new revisions are higher than all earlier
-    /// ones, so that no acknowledged revision is issued again. Triggers are paused, as after a
-    /// restore.
+    /// Copies the log files to a folder next to the store, then truncates the log before the damage.
+    /// The store gets a new <see cref="Revision.Incarnation"/>. New revisions are higher than all
+    /// earlier ones, so that no acknowledged revision is issued again. Triggers are paused, as after
+    /// a restore from a backup.
     /// </summary>
     /// <param name="folder">Data folder of the engine. No engine may have it open.</param>
     /// <param name="time">Clock for the new incarnation.</param>

@@ -38,7 +38,8 @@ internal static class ForwardFailures
                 why
             ),
 
-            // The caller has disconnected, or a stream of unlimited length was closed.
+            // The caller has disconnected, or an open-ended stream was closed. Neither is a failure
+            // of the app.
             _ => InvocationResult.Completed(),
         };
 

@@ -28,13 +28,14 @@ internal sealed class CgiAnswer
 
     private CgiAnswer() { }
 
-    /// <summary>Request feature that marks a request whose response has this format.</summary>
+    /// <summary>Request feature that marks a request whose function returns a CGI response.</summary>
     internal static CgiAnswer Instance { get; } = new();
 
     /// <summary>
-    /// Copies the status and headers to the response, and removes them from the function's output.
+    /// Copies the status and headers from the function's output to the HTTP response. Only the body
+    /// remains in <paramref name="answer"/>.
     /// </summary>
-    /// <returns>Null, or the reason why the output is invalid.</returns>
+    /// <returns>The reason why the output is invalid. Null if it is valid.</returns>
     internal static string? TakeHead(HttpContext context, ref ReadOnlyMemory<byte> answer)
     {
         var response = context.Response;

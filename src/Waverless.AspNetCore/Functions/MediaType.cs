@@ -45,8 +45,8 @@ internal static class MediaType
     }
 
     /// <summary>
-    /// Returns whether a body is JSON, according to the media type that the function set or to the
-    /// content.
+    /// Returns whether the media type that the function set is JSON. If the function set no media
+    /// type, returns whether the body is valid JSON.
     /// </summary>
     public static bool IsJson(string? named, ReadOnlySpan<byte> body) =>
         named is null

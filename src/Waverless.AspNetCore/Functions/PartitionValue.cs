@@ -9,7 +9,9 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Reads the value that determines the partition of an invocation.</summary>
 internal static class PartitionValue
 {
-    /// <summary>Reads the value. Returns false if the request does not contain it.</summary>
+    /// <summary>
+    /// Reads the value that selects the partition. Returns false if the request does not contain the value.
+    /// </summary>
     public static bool TryRead(
         PartitionHome home,
         HttpRequest request,

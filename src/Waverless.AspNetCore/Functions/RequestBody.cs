@@ -10,9 +10,9 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// The body of a request to a function. Bytes that the server has already received are passed
-/// without a copy. Other bodies are streams, which are read after the call is admitted, up to the
-/// function's limit. In a cluster, short bodies are read before the call is admitted.
+/// The body of a request to a function. Bytes that the server has already received are passed without
+/// a copy. Other bodies are streams, which are read after the node has accepted the call, up to the
+/// function's size limit. In a cluster, short bodies are read before the node accepts the call.
 /// </summary>
 internal readonly struct RequestBody
 {
@@ -36,9 +36,9 @@ internal readonly struct RequestBody
     /// <summary>Opens the body of a request.</summary>
     /// <param name="context">The request.</param>
     /// <param name="kind">
-    /// Kind of the function's instance. An owned instance no longer uses the bytes when its
-    /// invocation has ended. A delegate that ignores its deadline may still read them, so it
-    /// receives a copy.
+    /// Kind of the instance that runs the function. Only <see cref="InstanceKind.Owned"/> instances
+    /// read directly from the server's buffer, because they stop reading when the invocation ends.
+    /// Other kinds get a copy: a delegate, for example, may keep running after its deadline.
     /// </param>
     public static RequestBody Open(HttpContext context, InstanceKind kind)
     {
@@ -131,7 +131,7 @@ internal readonly struct RequestBody
     /// </summary>
     public static void LiftServerLimit(HttpContext context) => SetServerLimit(context, null);
 
-    /// <summary>Sets the server's limit for a body that is only forwarded.</summary>
+    /// <summary>Sets the web server's size limit for the request body. Null removes the limit.</summary>
     public static void SetServerLimit(HttpContext context, long? bytes)
     {
         var limit = context.Features.Get<IHttpMaxRequestBodySizeFeature>();

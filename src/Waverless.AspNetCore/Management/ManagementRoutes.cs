@@ -10,7 +10,7 @@ using Waverless.Hosting.Logs;
 
 namespace Waverless.AspNetCore.Management;
 
-/// <summary>Maps the routes of the management API and protects them with a guard.</summary>
+/// <summary>Maps the routes of the management API and requires authorization for them.</summary>
 internal static class ManagementRoutes
 {
     private static readonly string[] Post = [HttpMethods.Post];

@@ -7,10 +7,7 @@ namespace Waverless.AspNetCore.Management;
 /// <summary>Converts storage errors to HTTP responses.</summary>
 internal static class StoreFailures
 {
-    /// <summary>
-    /// Returns a request handler that calls the endpoint and reports storage errors as problem
-    /// details.
-    /// </summary>
+    /// <summary>Wraps an endpoint so that its storage errors are returned as problem details.</summary>
     public static RequestDelegate Answered(RequestDelegate endpoint) =>
         async context =>
         {

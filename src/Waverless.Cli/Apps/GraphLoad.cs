@@ -12,7 +12,9 @@ internal sealed record GraphLoad(
     IReadOnlyDictionary<(string From, string To), string> Edges
 )
 {
-    /// <summary>Reads the node's response. The result is empty if there is none.</summary>
+    /// <summary>
+    /// Reads the load from a node's JSON response. Returns an empty load if there is no response.
+    /// </summary>
     public static GraphLoad Read(JsonElement json) =>
         new(
             json.List("functions")

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Waverless.Cli.Apps;
 
-/// <summary>Writes the graph as text, for Graphviz or for Mermaid.</summary>
+/// <summary>Writes the event graph in one of three formats: plain text, Graphviz or Mermaid.</summary>
 internal static class GraphText
 {
     public static string ToText(EventGraph graph)

@@ -29,8 +29,8 @@ internal sealed record NodeSettings
     public bool HasExperiments { get; init; }
 
     /// <summary>
-    /// Whether the node runs the notes application. It then uses TCP, and its scheduler can be
-    /// changed while it runs.
+    /// Whether the node runs the "notes" app. Such a node uses TCP, and its scheduler can be changed
+    /// at run time.
     /// </summary>
     public bool HasNotes { get; init; }
 
@@ -38,7 +38,8 @@ internal sealed record NodeSettings
     public bool IsQuiet { get; init; }
 
     /// <summary>
-    /// For each node id, the port of the relay to that node. Null if nodes connect directly.
+    /// Maps each node id to the port of a relay that forwards traffic to that node. Null if nodes
+    /// connect directly.
     /// </summary>
     public IReadOnlyDictionary<uint, int>? RelayPorts { get; init; }
 

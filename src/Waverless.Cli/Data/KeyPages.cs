@@ -38,7 +38,7 @@ internal static class KeyPages
         return pages is [var only] ? only : Join(pages);
     }
 
-    /// <summary>Joins several pages to one response.</summary>
+    /// <summary>Combines several pages into one response.</summary>
     private static JsonElement Join(List<JsonElement> pages)
     {
         var text = new ArrayBufferWriter<byte>();

@@ -1,7 +1,8 @@
 namespace Waverless.Cli.Dev;
 
 /// <summary>
-/// The data folder of nodes. A temporary folder is deleted when the object is disposed.
+/// The folder in which nodes store their data. If the folder is temporary, disposing this object
+/// deletes the folder.
 /// </summary>
 internal sealed class DataFolder : IDisposable
 {

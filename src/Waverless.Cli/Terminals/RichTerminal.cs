@@ -7,7 +7,9 @@ namespace Waverless.Cli.Terminals;
 /// <summary>Draws tables with colours and borders.</summary>
 internal static class RichTerminal
 {
-    /// <summary>Padding in addition to the space that the border leaves between columns.</summary>
+    /// <summary>
+    /// Extra space between columns, in addition to the space that the table's border adds.
+    /// </summary>
     private static readonly Padding Gap = new(0, 0, 1, 0);
 
     /// <summary>
@@ -27,9 +29,9 @@ internal static class RichTerminal
         );
 
     /// <summary>
-    /// Draws a table in the width of the terminal. Only words longer than half the width are
-    /// wrapped, so that names and ids can be copied. If the table is still too wide, the terminal
-    /// wraps its lines.
+    /// Draws a table that fits the terminal's width if possible. Words are split only if they are
+    /// longer than half that width, so that names and ids can be copied. If the table is still too
+    /// wide, the terminal wraps its lines.
     /// </summary>
     public static void Write(IAnsiConsole console, TextTable table)
     {

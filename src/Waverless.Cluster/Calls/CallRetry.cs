@@ -12,10 +12,10 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
     public CallRoute Route => route;
 
     /// <summary>
-    /// Returns the place for the next attempt. Nodes that have not been tried are preferred.
+    /// Selects the node for the next attempt. Nodes that have not been tried are preferred.
     /// </summary>
     /// <param name="failed">The node that did not answer.</param>
-    /// <param name="again">The place that would be selected for a new call.</param>
+    /// <param name="again">The node that would be selected for a new call.</param>
     public CallPlace After(NodeId failed, CallPlace again)
     {
         _tried = _tried.Contains(failed) ? _tried : _tried.Add(failed);

@@ -8,8 +8,9 @@ using Waverless.Scheduling;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Selects the node for an invocation. It applies the affinity first, and then the scheduler that
-/// the app names, or the cluster's scheduler if the app names none. Thread-safe.
+/// Selects the node for an invocation. The function's affinity rules determine the allowed nodes, and
+/// a scheduler then picks one of them. An app that names no scheduler uses the cluster's scheduler.
+/// Thread-safe.
 /// </summary>
 /// <param name="homes">The owners of the partitions.</param>
 /// <param name="usual">The scheduler for apps that name none.</param>
@@ -68,7 +69,8 @@ internal sealed class NodePicker(
         };
         var picked = SchedulerOf(function).Pick(request, allowed);
 
-        // Some schedulers only select the owner or the caller's node, which may not be allowed.
+        // Some schedulers select only the partition's owner or the caller's node. That node may not
+        // be among the allowed nodes.
         return picked is { } node && allowed.IndexOf(node) >= 0 ? node : Draw(request, allowed);
     }
 

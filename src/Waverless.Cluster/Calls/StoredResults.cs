@@ -4,8 +4,8 @@ using Waverless.Invocations;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Stores responses that are too large for one message until the caller fetches them. Number and
-/// total size are limited. The oldest responses are removed to make room for new ones.
+/// Stores responses that are too large for one message until the caller fetches them. The number of
+/// responses and their total size are limited. The oldest responses are removed to make room for new ones.
 /// </summary>
 internal sealed class StoredResults
 {

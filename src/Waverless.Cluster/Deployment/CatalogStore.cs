@@ -12,14 +12,15 @@ namespace Waverless.Cluster.Deployment;
 internal sealed class CatalogStore(IKvStore store)
 {
     /// <summary>
-    /// Size of one piece of a package. Well below the maximum size of a value and of a message.
+    /// Size in bytes of the pieces in which a package is stored. This size is well below the limits
+    /// for a value and for a message.
     /// </summary>
     private const int PieceBytes = 512 * 1024;
 
     public IKvStore Store => store;
 
     /// <summary>
-    /// Returns the record of an app and its revision, or null if the app has none.
+    /// Returns an app's record and the record's revision number. Null if the app has no record.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<(AppRecord Record, ulong Number)?> FindAsync(string app, CancellationToken ct)
@@ -91,7 +92,8 @@ internal sealed class CatalogStore(IKvStore store)
     }
 
     /// <summary>
-    /// Writes the record of a node. Returns its revision, from which the catalog can be watched.
+    /// Writes a node's record to the cluster's metadata. Returns the revision of this write, from
+    /// which the caller can watch the catalog for changes.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<Revision> GreetAsync(NodeRecord node, CancellationToken ct)
@@ -100,8 +102,8 @@ internal sealed class CatalogStore(IKvStore store)
     }
 
     /// <summary>
-    /// Stores a package in pieces for all nodes. The length is written last. The deployment of the
-    /// package counts as unfinished until <see cref="SettleAsync"/> is called.
+    /// Stores a package in pieces where all nodes can read it. The package's length is written after
+    /// the last piece. The deployment counts as unfinished until <see cref="SettleAsync"/> is called.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<Upload> StoreAsync(
@@ -202,7 +204,8 @@ internal sealed class CatalogStore(IKvStore store)
         var into = new ArrayBufferWriter<byte>(PieceBytes);
         for (var piece = 0; ; piece++)
         {
-            // Checks each piece, because an upload may have stopped before it wrote the length.
+            // Checks whether each piece exists, because an interrupted upload has not stored the
+            // package's length.
             KvKey key = CatalogKeys.PieceOf(hash, piece);
             into.ResetWrittenCount();
             if (!(await store.GetAsync(key, into, ct)).Found)

@@ -3,7 +3,7 @@ using Waverless.Diagnostics;
 
 namespace Waverless.Cluster.Membership;
 
-/// <summary>Records the metrics of the membership.</summary>
+/// <summary>Records the metrics of the cluster membership protocol.</summary>
 internal sealed class MembershipMetrics : IDisposable
 {
     private readonly Meter _meter;

@@ -34,7 +34,7 @@ internal static class ClusterMessages
     public const ushort Exchange = 6;
 
     /// <summary>
-    /// Membership: contains the whole view in response to <see cref="Exchange"/>.
+    /// Membership: the reply to <see cref="Exchange"/>. Contains the sender's whole view of the cluster.
     /// </summary>
     public const ushort ExchangeReply = 7;
 
@@ -56,16 +56,17 @@ internal static class ClusterMessages
     public const ushort Call = 20;
 
     /// <summary>
-    /// Calls a function on a stream, because the payload is too large for one message.
+    /// Opens a stream to call a function with a payload that is too large for one message.
     /// </summary>
     public const ushort LargeCall = 21;
 
     /// <summary>
-    /// Reports created and completed events of a cascade for which a caller on the receiver waits.
+    /// Reports which events of a cascade were created and completed. Sent to the node on which a
+    /// caller waits for the cascade.
     /// </summary>
     public const ushort Cascade = 22;
 
-    /// <summary>Fetches a result on a stream, because it was too large for one message.</summary>
+    /// <summary>Opens a stream to fetch a result that was too large for one message.</summary>
     public const ushort Answer = 23;
 
     /// <summary>Opens a stream for an HTTP request that an app's own server answers.</summary>
@@ -77,7 +78,7 @@ internal static class ClusterMessages
     /// <summary>Closes a snapshot.</summary>
     public const ushort SnapshotClose = 25;
 
-    /// <summary>Requests a lock of a key.</summary>
+    /// <summary>Requests a lock on a key.</summary>
     public const ushort Lock = 26;
 
     /// <summary>Renews the lease of a lock.</summary>
@@ -93,14 +94,14 @@ internal static class ClusterMessages
     public const ushort RunEvent = 40;
 
     /// <summary>
-    /// Asks for the outcome of an event whose function was still running after its deadline.
+    /// Asks for the outcome of a function that was started by an event and ran past its deadline.
     /// </summary>
     public const ushort EventOutcome = 41;
 
     /// <summary>Asks the receiver to warm an app that a call chain will reach.</summary>
     public const ushort Warm = 48;
 
-    /// <summary>Reads a view of the receiver for administrators.</summary>
+    /// <summary>Reads one of the management views that show the receiver's state.</summary>
     public const ushort View = 56;
 
     /// <summary>Lists, replays or drops dead letters of the receiver.</summary>

@@ -31,7 +31,9 @@ internal sealed class MovingPartition(PartitionId id, IPartitionExport export) :
     /// <summary>Returns the next chunk of changed records, or null if there are none.</summary>
     public ImportChunk? NextTouched() => Read(export.ReadTouched(_records, MoveLimits.ChunkBytes));
 
-    /// <summary>Returns the summary with which the target verifies the partition.</summary>
+    /// <summary>
+    /// Returns a summary of the sent data, which the receiving node uses to verify its copy.
+    /// </summary>
     public ImportedPartition Sum() =>
         new()
         {

@@ -4,13 +4,13 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Snapshots of partitions that are open for other nodes. The number is limited. Idle snapshots are
-/// closed when another one is opened, because their readers may have failed.
+/// Partition snapshots that this node keeps open for other nodes, up to a maximum number. Opening a
+/// snapshot closes the idle ones, because the nodes that read them may have failed.
 /// </summary>
 /// <param name="time">Measures how long a snapshot is idle.</param>
 /// <param name="firstId">
-/// The first id. It differs between nodes and their restarts, so that an id never refers to a
-/// snapshot of another node.
+/// Starting value for snapshot ids. It differs for each node and each restart, so that an id never
+/// refers to a snapshot of another node.
 /// </param>
 internal sealed class OpenSnapshots(TimeProvider time, ulong firstId)
 {

@@ -21,8 +21,8 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
     public TimeProvider Time => time;
 
     /// <summary>
-    /// Maximum time that a request waits until another node has taken over the partitions of a lost
-    /// owner. Zero if other nodes cannot take over partitions.
+    /// Maximum time that a request waits for another node to take over the partitions of a failed
+    /// node. Zero if other nodes cannot take over partitions.
     /// </summary>
     public TimeSpan TakeoverMax { get; init; }
 
@@ -79,7 +79,8 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             hasBegun |= wasSent;
             if (answer.Refusal?.Code == Refusal.Types.Code.Moving)
             {
-                // A move takes only a moment, so it does not count as a failed attempt.
+                // The partition is moving to another node. This takes only a moment, so the refusal
+                // does not count as a failed attempt.
                 if (time.GetElapsedTime(since) > MoveLimits.GateMax)
                 {
                     return Refused(partition, home, answer, hasBegun);

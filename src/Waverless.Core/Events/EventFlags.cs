@@ -19,7 +19,8 @@ public enum EventFlags : byte
     HasValue = 1,
 
     /// <summary>
-    /// The event is parked with its ordering key until a user replays or drops it.
+    /// The event is parked: it does not run until a user replays or drops it, and later events with
+    /// the same ordering key wait.
     /// </summary>
     Parked = 2,
 
@@ -46,8 +47,8 @@ public enum EventFlags : byte
     Query = 32,
 
     /// <summary>
-    /// The message payload starts with the route values, headers and user of the HTTP request as
-    /// JSON, and a line feed.
+    /// The message payload starts with a line of JSON that contains the route values, headers and
+    /// user of the HTTP request.
     /// </summary>
     Values = 64,
 }

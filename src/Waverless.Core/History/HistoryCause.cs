@@ -13,8 +13,8 @@ internal readonly record struct HistoryCause
     public string? Method { get; init; }
 
     /// <summary>
-    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. Includes the query
-    /// string only if it is input in addition to the payload, and if the history stores the input.
+    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. The query string is included
+    /// if the function received it separately from the payload and the history stores inputs.
     /// </summary>
     public string? Path { get; init; }
 
@@ -30,6 +30,8 @@ internal readonly record struct HistoryCause
     /// <summary>Function that called the invoked function.</summary>
     public FunctionAddress? Caller { get; init; }
 
-    /// <summary>Earlier invocation that was repeated manually.</summary>
+    /// <summary>
+    /// Id of the earlier invocation that this invocation replays. Null if it is not a replay.
+    /// </summary>
     public HistoryId? ReplayOf { get; init; }
 }

@@ -13,8 +13,8 @@ internal interface IRemoteLocks
     bool IsHere(PartitionId partition);
 
     /// <summary>
-    /// Waits until the lock is held and recorded. Returns false if this node has become the owner
-    /// of the partition.
+    /// Waits until the node that owns the partition has granted the lock and stored its record.
+    /// Returns false if this node has become the owner of the partition in the meantime.
     /// </summary>
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled. The request was withdrawn.
@@ -41,8 +41,8 @@ internal interface IRemoteLocks
     ValueTask ReleaseAsync(LockHolder holder, bool recordIsGone);
 
     /// <summary>
-    /// Finds deadlocks between functions on several nodes. Returns the invocations of this node
-    /// whose wait must be ended, each with a description of the deadlock.
+    /// Finds deadlocks between functions on several nodes. Returns the invocations on this node that
+    /// must stop waiting, each with a description of its deadlock.
     /// </summary>
     /// <param name="readOwn">
     /// Returns the functions that wait for locks in the partitions that this node owns.

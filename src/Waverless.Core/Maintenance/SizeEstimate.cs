@@ -12,6 +12,8 @@ namespace Waverless.Maintenance;
 /// </param>
 public readonly record struct SizeEstimate(long Count, long Bytes, bool IsExact)
 {
-    /// <summary>Number of records that are counted before the rest is estimated.</summary>
+    /// <summary>
+    /// Maximum number of records that are counted exactly. Further records are estimated.
+    /// </summary>
     public const int CountedMax = 10_000;
 }

@@ -71,8 +71,8 @@ public sealed class FunctionEvent
     /// </summary>
     /// <param name="reason">What failed and what was expected.</param>
     /// <exception cref="InvalidOperationException">
-    /// The function does not declare <c>batch</c> and must throw an exception to report a failure.
-    /// Or a later event was already started and may have read the writes of this event.
+    /// The function does not declare <c>batch</c>, in which case it must throw an exception to report a
+    /// failure. Also thrown if a later event has already started and may have read the writes of this event.
     /// </exception>
     public void Fail(string reason)
     {

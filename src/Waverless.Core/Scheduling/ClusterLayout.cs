@@ -44,17 +44,20 @@ internal sealed class ClusterLayout
     /// <summary>A hash of the nodes and their weights.</summary>
     public ulong Fingerprint { get; }
 
-    /// <summary>Run time factor of the fastest node.</summary>
+    /// <summary>
+    /// The lowest <see cref="RunFactor"/> in the cluster, which is that of the fastest node.
+    /// </summary>
     public float LeastFactor { get; } = 1;
 
     /// <summary>
-    /// Returns the run time on a node relative to the average node of the cluster. The weight of a
-    /// node is its capacity, so the speed of a slot is the weight divided by the number of slots.
+    /// Returns the expected run time of an invocation on a node, relative to the cluster's average. A
+    /// node's speed is its weight divided by the number of invocations that it can run at once.
     /// </summary>
     public float RunFactor(int node) => _runFactors[node];
 
     /// <summary>
-    /// Returns the node's part of the hash for a key. See <see cref="Straw2.Hash"/>.
+    /// Returns the precomputed hash of a node's id, which <see cref="Straw2.Hash"/> combines with the
+    /// hash of a key.
     /// </summary>
     public ulong Mix(int node) => _mixes[node];
 

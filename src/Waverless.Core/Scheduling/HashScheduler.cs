@@ -3,8 +3,8 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Selects the same node for the same key or function with rendezvous hashing. All nodes have the
-/// same weight. Only a few nodes keep each app warm, but the load is ignored.
+/// Selects the same node for the same key or function with rendezvous hashing. Each app therefore
+/// needs warm instances on only a few nodes. The weights and the load of the nodes are ignored.
 /// </summary>
 internal sealed class HashScheduler : IScheduler
 {

@@ -4,8 +4,8 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Selects the same node for the same key or function, in proportion to the weights of the nodes.
-/// See <see cref="Straw2"/>.
+/// Selects the same node for the same key or function. Each node's share of the keys is proportional
+/// to its weight. See <see cref="Straw2"/>.
 /// </summary>
 internal sealed class Straw2Scheduler : IScheduler
 {

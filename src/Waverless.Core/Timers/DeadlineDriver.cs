@@ -52,8 +52,8 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
             }
             else if (operation.Tag == CommitTag.PutFor)
             {
-                // The store time is never earlier than this time, so the deadline is not earlier
-                // either.
+                // The store assigns a time that is never earlier than commit.StoreTimeMs, so the sum
+                // is a lower bound for the actual deadline.
                 earliest = Math.Min(earliest, Sum(commit.StoreTimeMs, operation.DeadlineMs));
             }
         }

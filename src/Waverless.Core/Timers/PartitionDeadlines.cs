@@ -9,8 +9,8 @@ namespace Waverless.Timers;
 internal sealed class PartitionDeadlines : IDisposable
 {
     /// <summary>
-    /// Size of the first page. The page is small because most sweeps only read one alarm and the
-    /// next deadline.
+    /// Number of deadlines that a sweep reads in its first page. The page is small because most
+    /// sweeps need only one due deadline and the next one.
     /// </summary>
     private const int FirstPage = 8;
 
@@ -93,9 +93,9 @@ internal sealed class PartitionDeadlines : IDisposable
     }
 
     /// <summary>
-    /// Returns whether a sweep must start, and marks it as started. Otherwise, sets the timer. The
-    /// wait is limited, so that changes of the clock are detected and deadlines in the distant
-    /// future are supported.
+    /// If a sweep is due, marks it as started and returns true. Otherwise, sets the timer and returns
+    /// false. The timer's delay is capped, so that changes of the clock are detected and deadlines in
+    /// the distant future are supported.
     /// </summary>
     private bool IsTime()
     {
@@ -186,7 +186,7 @@ internal sealed class PartitionDeadlines : IDisposable
                 if (_driver.Parts.NowMs < nowMs)
                 {
                     // The clock was set back during the sweep, so the store may have skipped deadlines that
-                    // were due before the change. Sweep again when the clock reaches the same time.
+                    // were due before the change. Sweep again when the clock is back at nowMs.
                     return nowMs;
                 }
 

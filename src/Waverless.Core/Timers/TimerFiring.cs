@@ -18,8 +18,8 @@ public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Miss
     private const int FixedBytes = sizeof(long) + sizeof(int);
 
     /// <summary>
-    /// Encodes a firing in little-endian format. An event of a timer contains these bytes as its
-    /// key.
+    /// Encodes a <see cref="TimerFiring"/> in little-endian format. A timer event stores these bytes
+    /// as its key.
     /// </summary>
     internal static byte[] Encode(string name, long scheduledMs, int missed)
     {

@@ -22,8 +22,8 @@ internal sealed class CallLog(Invocation caller)
     private int _stored;
 
     /// <summary>
-    /// Whether the records are also stored, so that they survive a restart. False for a batch of
-    /// events, because the next attempt may run a different batch.
+    /// Whether the recorded calls are also written to the store, so that they survive a restart.
+    /// False for a batch of events, because the next attempt may run a different batch.
     /// </summary>
     public bool IsDurable => caller is { Event: not null, Window: null };
 
@@ -51,7 +51,9 @@ internal sealed class CallLog(Invocation caller)
             );
     }
 
-    /// <summary>Returns a call that was recorded in this process. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the call with the given number from memory. Null if this process has not recorded it.
+    /// </summary>
     public RecordedCall? Find(int ordinal)
     {
         lock (_lock)
@@ -100,7 +102,9 @@ internal sealed class CallLog(Invocation caller)
         ];
     }
 
-    /// <summary>Adds the deletion of all records to the commit that completes the event.</summary>
+    /// <summary>
+    /// Adds operations that delete the stored call records to the commit that completes the caller's event.
+    /// </summary>
     public void AppendRemovals(Commit commit)
     {
         foreach (var ordinal in Stored())

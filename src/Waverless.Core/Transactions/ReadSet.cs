@@ -64,7 +64,8 @@ internal sealed class ReadSet(FunctionAddress function)
     }
 
     /// <summary>
-    /// Records the state of a key that the run writes. Such keys have a separate limit.
+    /// Records the state of a key that the run writes. The read limit is not checked, because the
+    /// number of writes has its own limit.
     /// </summary>
     public void NoteWritten(KvKey key, ReadMark mark) => Marks.TryAdd(key, mark);
 
@@ -94,8 +95,8 @@ internal sealed class ReadSet(FunctionAddress function)
     }
 
     /// <summary>
-    /// Adds the conditions to a commit. The ranges must not have changed since the revision number
-    /// <paramref name="snapshot"/>.
+    /// Makes a commit conditional on the recorded keys and ranges being unchanged. Ranges are
+    /// compared with their state at the revision number <paramref name="snapshot"/>.
     /// </summary>
     public void AppendTo(Commit commit, ulong snapshot)
     {
@@ -115,7 +116,7 @@ internal sealed class ReadSet(FunctionAddress function)
         }
     }
 
-    /// <summary>Adds the condition for one key to a commit.</summary>
+    /// <summary>Makes a commit conditional on one key still being in its recorded state.</summary>
     private static void Append(Commit commit, KvKey key, ReadMark mark)
     {
         switch (mark.Kind)

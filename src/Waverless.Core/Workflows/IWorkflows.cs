@@ -3,7 +3,7 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Starts workflows, sends events to them and keeps track of them. Available through dependency injection. In
+/// Starts workflows, sends events to them and reads their status. Available through dependency injection. In
 /// a function, use the methods of its context to start workflows and to send events. Thread-safe.
 /// </summary>
 /// <remarks>
@@ -83,8 +83,9 @@ public interface IWorkflows
     );
 
     /// <summary>
-    /// Cancels a workflow. Everything that it waits for throws an <see cref="OperationCanceledException"/>,
-    /// and its compensations run. Running steps and calls finish first, and child workflows are cancelled.
+    /// Cancels a workflow and its child workflows. Running steps and calls finish first. Then all
+    /// operations that the workflow awaits throw an <see cref="OperationCanceledException"/>, and the
+    /// workflow's compensations run.
     /// </summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
@@ -123,7 +124,8 @@ public interface IWorkflows
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or no such step.</returns>
     /// <exception cref="ArgumentException">
-    /// Compensations have undone steps before the given one, or there is an input but no step.
+    /// Compensations have undone steps before the given one, or <paramref name="input"/> was passed
+    /// without <paramref name="step"/>.
     /// </exception>
     /// <exception cref="KvWriteException">The store rejected the change.</exception>
     /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>

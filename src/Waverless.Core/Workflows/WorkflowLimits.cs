@@ -5,13 +5,13 @@ namespace Waverless.Workflows;
 /// <summary>Limits of workflows.</summary>
 internal static class WorkflowLimits
 {
-    /// <summary>Maximum number of steps before a workflow must continue as new.</summary>
+    /// <summary>Maximum number of steps before a workflow must call <c>ContinueAsNew</c>.</summary>
     public const int StepsMax = 10_000;
 
     /// <summary>Number of additional steps that compensations can use.</summary>
     public const int CompensationStepsMax = 1_000;
 
-    /// <summary>Maximum size of the history in bytes before a workflow must continue as new.</summary>
+    /// <summary>Maximum history size in bytes before a workflow must call <c>ContinueAsNew</c>.</summary>
     public const int HistoryBytesMax = 8 * 1024 * 1024;
 
     /// <summary>Number of additional bytes that compensations can add to the history.</summary>
@@ -22,41 +22,45 @@ internal static class WorkflowLimits
     /// </summary>
     public const int StoredBytesMax = 11 * 1024 * 1024;
 
-    /// <summary>Maximum size of the result of a step, a call or a workflow in bytes.</summary>
+    /// <summary>Maximum size in bytes of a result from a step, a call or a workflow.</summary>
     public const int ResultBytesMax = MessageLimits.PayloadBytesMax;
 
     /// <summary>Maximum length of an id in UTF-8 bytes.</summary>
     public const int IdBytesMax = 200;
 
-    /// <summary>Maximum length of the name of a step or an event in characters.</summary>
+    /// <summary>Maximum number of characters in a step name or an event name.</summary>
     public const int NameCharsMax = 200;
 
-    /// <summary>Maximum length of an error in characters.</summary>
+    /// <summary>Maximum number of characters in an error message.</summary>
     public const int TextCharsMax = 1_024;
 
     /// <summary>
-    /// Maximum size of the input of a call that is kept in the history, in bytes. Longer inputs are stored
-    /// only in the message.
+    /// Maximum size in bytes of a call input that the history keeps. Longer inputs are stored only in
+    /// the message to the called function.
     /// </summary>
     public const int ShownBytesMax = 4 * 1024;
 
     /// <summary>
-    /// Number of messages at which a commit is full. Further steps of the workflow go into the next commit.
+    /// Number of messages that a workflow collects in one commit. Further steps go into the next commit.
     /// </summary>
     public const int MessagesPerCommit = MessageLimits.MessagesMax / 2;
 
-    /// <summary>Number of writes at which a commit is full.</summary>
+    /// <summary>
+    /// Number of writes that a workflow collects in one commit before it starts the next.
+    /// </summary>
     public const int WritesPerCommit = 5_000;
 
-    /// <summary>Size in bytes at which a commit is full.</summary>
+    /// <summary>
+    /// Number of bytes that a workflow collects in one commit before it starts the next.
+    /// </summary>
     public const int BytesPerCommit = 4 * 1024 * 1024;
 
     /// <summary>Maximum number of workflows that one request reads from a partition.</summary>
     public const int ScannedMax = 1_000;
 
     /// <summary>
-    /// Returns the delay before a mismatched history is compared with the workflow's code again: from 10
-    /// seconds to 1 hour.
+    /// Returns the delay before the next check of a workflow whose code does not match its history.
+    /// The delay grows from 10 seconds to 1 hour.
     /// </summary>
     /// <param name="checks">Number of comparisons that failed after the first one.</param>
     public static TimeSpan RecheckDelay(long checks) =>
@@ -69,7 +73,7 @@ internal static class WorkflowLimits
     /// <summary>Returns the reason why a name is not valid. Null if it is valid.</summary>
     public static string? RefuseName(string name) => Refuse(name, NameCharsMax, name.Length);
 
-    /// <summary>Shortens an error to its maximum length.</summary>
+    /// <summary>Truncates an error message to <see cref="TextCharsMax"/> characters.</summary>
     public static string Cut(string text) =>
         text.Length <= TextCharsMax ? text : text[..TextCharsMax];
 

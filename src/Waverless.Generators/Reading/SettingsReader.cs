@@ -101,7 +101,7 @@ internal static class SettingsReader
             _ => null,
         };
 
-    /// <summary>Returns texts as the arguments of a call.</summary>
+    /// <summary>Formats strings as a comma-separated list of C# literals.</summary>
     private static string Literals(ImmutableArray<TypedConstant> texts) =>
         string.Join(", ", texts.Select(text => Names.Literal(text.Value as string ?? "")));
 

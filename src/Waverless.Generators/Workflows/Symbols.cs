@@ -14,7 +14,7 @@ internal static class Symbols
     public static IParameterSymbol? ContextParameter(this ISymbol symbol) =>
         (symbol as IMethodSymbol)?.Parameters.FirstOrDefault(one => one.Type.IsContext());
 
-    /// <summary>Returns whether a type is the context, or stores the context.</summary>
+    /// <summary>Returns whether a type is the workflow context, or has a member that stores it.</summary>
     public static bool HasContext(this ITypeSymbol? type) =>
         type.IsContext()
         || type.WithBaseTypes()
@@ -47,7 +47,8 @@ internal static class Symbols
             );
 
     /// <summary>
-    /// Returns whether a type is a task, or a collection, tuple or delegate with tasks.
+    /// Returns whether a type is a task, a collection or tuple that contains tasks, or a delegate
+    /// that returns a task.
     /// </summary>
     public static bool HasTasks(this ITypeSymbol? type) =>
         type.IsAwaitable()
@@ -74,7 +75,9 @@ internal static class Symbols
             ? conversion.Operand.WithoutConversions()
             : operation;
 
-    /// <summary>Returns the operations around an operation, up to the function that contains it.</summary>
+    /// <summary>
+    /// Returns the ancestors of an operation in the operation tree, up to the enclosing function.
+    /// </summary>
     public static IEnumerable<IOperation> Ancestors(this IOperation operation)
     {
         for (

@@ -3,10 +3,10 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>Finds I/O in workflow code, and tasks that do not come from the context.</summary>
+/// <summary>Finds I/O in workflow code, and tasks that the workflow context did not create.</summary>
 /// <remarks>
-/// A task is reported where it is created, and not where it is awaited. Therefore, tasks in variables and
-/// collections need no analysis.
+/// A task is reported where it is created, not where it is awaited. The analyzer therefore does not
+/// have to follow tasks through variables and collections.
 /// </remarks>
 internal static class UnrecordedEffects
 {
@@ -97,7 +97,8 @@ internal static class UnrecordedEffects
     /// <summary>Returns whether a method returns a task that cannot come from the context.</summary>
     private static bool CreatesTask(MemberUse use, WorkflowCode code)
     {
-        // The definition is used, so that methods of collections, which return their items, do not count.
+        // Checks the return type of the generic definition. A collection method that returns a stored
+        // task declares a type parameter as its return type, and is therefore not reported.
         if (
             use.Member.OriginalDefinition
                 is not IMethodSymbol { MethodKind: MethodKind.Ordinary } method

@@ -5,7 +5,8 @@ using Waverless.Cluster.Leases;
 namespace Waverless.Hosting.Cluster;
 
 /// <summary>
-/// The database through which hosts form a cluster. Registered by the package of the database.
+/// The database through which hosts form a cluster. The NuGet package for the specific database
+/// registers the implementation.
 /// </summary>
 internal interface ISharedDatabase
 {

@@ -10,9 +10,7 @@ namespace Waverless.Hosting.Logs;
 /// Only entries of this app, its functions and its process. Null for all apps.
 /// </param>
 /// <param name="Function">Only entries of this function. Null for all functions.</param>
-/// <param name="Text">
-/// Only entries that contain this text, in any case. Null for all entries.
-/// </param>
+/// <param name="Text">Only entries that contain this text, ignoring case. Null for all entries.</param>
 /// <param name="Least">Lowest level to include.</param>
 internal sealed record LogFilter(string? App, string? Function, string? Text, LogLevel Least)
 {
@@ -21,7 +19,7 @@ internal sealed record LogFilter(string? App, string? Function, string? Text, Lo
     /// </summary>
     public const string Functions = "Waverless.Functions.";
 
-    /// <summary>Only entries from this time on. Null for entries of any time.</summary>
+    /// <summary>Time of the earliest entry to include. Null for no limit.</summary>
     public DateTimeOffset? Since { get; init; }
 
     /// <summary>

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Waverless.Hosting.Logs;
 
 /// <summary>
-/// Keeps the latest log entries in memory: those of functions and of the node from level Debug, and
-/// those of all other categories from level Warning. Thread-safe.
+/// Keeps the latest log entries in memory. The minimum level is Debug for entries from functions and
+/// from the node, and Warning for all other categories. Thread-safe.
 /// </summary>
 internal sealed class LogRing(TimeProvider time) : ILogTarget
 {
@@ -46,7 +46,7 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     public long Last => Volatile.Read(ref _last);
 
     /// <summary>
-    /// Counts an entry that was passed to the provider, whether or not the ring keeps it.
+    /// Counts an entry that was passed to the logger provider, whether or not this buffer keeps it.
     /// </summary>
     public void Count() => _linesOfThread.Value++;
 

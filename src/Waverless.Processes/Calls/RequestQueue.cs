@@ -6,8 +6,8 @@ using Waverless.Processes.Wire;
 namespace Waverless.Processes.Calls;
 
 /// <summary>
-/// Executes the requests of a running function one at a time, as the invocation's host requires,
-/// and rejects requests after the call has ended. Thread-safe.
+/// Executes the requests of a running function one at a time, because <see cref="IInvocationHost"/>
+/// requires this. Rejects requests after the call has ended. Thread-safe.
 /// </summary>
 internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConnection connection)
 {
@@ -21,8 +21,8 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private bool _isClosed;
 
     /// <summary>
-    /// Returns the original status of the last rejected request whose rejection was sent to the function as
-    /// the given protocol status. Null if there was no such request.
+    /// Maps a protocol status back to an invocation status. Returns the status of the last rejected
+    /// request that was answered with the given protocol status. Null if there was no such request.
     /// </summary>
     public InvocationStatus? RefusalLike(Status status)
     {
@@ -112,8 +112,8 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     {
         if (first.Frame.BodyCase is not (Frame.BodyOneofCase.Get or Frame.BodyOneofCase.Log))
         {
-            // This thread reads the frames of all calls, so only requests that take microseconds
-            // run on it.
+            // The current thread reads the frames of all calls. Requests that may take more than a
+            // few microseconds therefore continue on another thread.
             await Task.Yield();
         }
 

@@ -22,8 +22,8 @@ internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartF
     private static readonly TimeSpan _longest = TimeSpan.FromMinutes(5);
     private static readonly string? _nice = SystemProgram.Find("nice");
 
-    // Creating an archive takes a processor for a second and 200 MB of memory, so only one is
-    // created at a time.
+    // Creating an archive needs about one second of processor time and 200 MB of memory, so only one
+    // archive is created at a time.
     private static readonly SemaphoreSlim _turn = new(1);
 
     private readonly string _path = Path.Combine(folder.Classes, "app.jsa");
@@ -97,7 +97,8 @@ internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartF
         };
 
     /// <summary>
-    /// Removes an incomplete last line from the list, because the process is still writing it.
+    /// Removes an incomplete last line from the list of loaded classes. The JVM may still be writing
+    /// that line.
     /// </summary>
     private async Task CutListAsync(CancellationToken ct)
     {

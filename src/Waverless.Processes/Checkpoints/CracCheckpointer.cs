@@ -62,8 +62,8 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
             );
         }
 
-        // 'jcmd' reports a lost connection even after a successful checkpoint, so success is
-        // recognized by the end of the process.
+        // 'jcmd' reports a lost connection even after a successful checkpoint. The checkpoint
+        // therefore counts as successful if the app's process exits.
         for (var waited = TimeSpan.Zero; IsThere(process); waited += TimeSpan.FromMilliseconds(20))
         {
             if (waited >= _end)
@@ -107,8 +107,8 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
     }
 
     /// <summary>
-    /// Returns the path of another program of the JDK. The <c>java</c> program can be a symbolic
-    /// link to the one in the JDK.
+    /// Returns the path of a JDK tool in the same folder as <c>java</c>. If <c>java</c> is a symbolic
+    /// link, the folder of its target is used.
     /// </summary>
     private string Tool(string name)
     {

@@ -7,8 +7,8 @@ using Waverless.Kv;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Shares files for faster process starts between the nodes of a cluster. The files are stored in
-/// the cluster's metadata, which only its nodes can read, under their content hash. Thread-safe.
+/// Lets the nodes of a cluster share the files that speed up process starts. Each file is stored under its
+/// content hash in the cluster's metadata, which only the cluster's nodes can read. Thread-safe.
 /// </summary>
 /// <param name="metadata">
 /// Returns the store with the cluster's metadata. Null if the node does not belong to a cluster.
@@ -76,11 +76,12 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
     }
 
     /// <summary>
-    /// Stores a file for the other nodes, unless there already is one for the same key.
+    /// Uploads an archive of start files for the other nodes, unless an archive is already stored for
+    /// the same app version and environment.
     /// </summary>
     /// <param name="app">Name of the app.</param>
     /// <param name="use">Key of the app version and environment that the files match.</param>
-    /// <param name="file">Packed files.</param>
+    /// <param name="file">Path of the archive.</param>
     /// <param name="ct">Cancels the upload and deletes its incomplete data.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public async Task OfferAsync(string app, string use, string file, CancellationToken ct)

@@ -19,8 +19,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     private static readonly TimeSpan _longestPause = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Number of checks after which the files are created even if the process has not completed a
-    /// call.
+    /// Maximum number of checks for a process's first completed call. After that, the start files are
+    /// created anyway.
     /// </summary>
     private const int LooksMax = 10;
 
@@ -48,8 +48,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a process with the files. If there are none yet, the first process also records the
-    /// data for them.
+    /// Starts a process with the prepared start files. If these files do not exist yet, the first
+    /// process records the data from which they are created.
     /// </summary>
     public async Task<ProcessInstance> StartAsync(
         StartPlan plan,
@@ -86,7 +86,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
         _closing.Dispose();
     }
 
-    /// <summary>Waits until a process has recorded enough data.</summary>
+    /// <summary>Waits until a process has recorded enough data to create the start files.</summary>
     private async Task LearnAsync(ProcessInstance instance)
     {
         for (var looks = 0; !instance.Exited.IsCompleted; looks++)
@@ -131,8 +131,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
         {
-            // The flag is read before files are requested from the other nodes, so that this node creates its
-            // own files only after a final check for shared files.
+            // canMake is set before files are requested from the other nodes, so that this node
+            // creates its own files only after a final check for shared files.
             var canMake = _hasLearned.Task.IsCompleted;
             if (_isThere = await _exchange.TryFetchAsync(_files, ct))
             {

@@ -19,7 +19,8 @@ internal sealed class StartFolder(string path)
     public string Classes => System.IO.Path.Combine(path, "classes");
 
     /// <summary>
-    /// Folder for compiled scripts of Node.js and, while the node is stopped, bytecode of Python.
+    /// Folder for the compile cache of Node.js. Python bytecode is also moved here when the node
+    /// stops, and moved back when the app is loaded again.
     /// </summary>
     public string Compiled => System.IO.Path.Combine(path, "compiled");
 
@@ -60,8 +61,8 @@ internal sealed class StartFolder(string path)
     public DateTime DateOf() => File.GetLastWriteTimeUtc(Mark);
 
     /// <summary>
-    /// Deletes the checkpoint and the restore file. A process that is restored later would
-    /// otherwise try to connect to the address in the old file.
+    /// Deletes the checkpoint and the restore file. The restore file contains the address that a
+    /// restored process connects to, and later processes must not use an outdated address.
     /// </summary>
     public void RemoveImage()
     {

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace Waverless.Processes.Connections;
 
 /// <summary>
-/// Reads blocks from a socket. A block is a header, whose first four bytes contain the length of
-/// the body, and the body. Not thread-safe.
+/// Reads blocks from a socket. A block consists of a header and a body. The first four bytes of the
+/// header contain the length of the body. Not thread-safe.
 /// </summary>
 internal sealed class BlockReader(Socket socket) : IDisposable
 {

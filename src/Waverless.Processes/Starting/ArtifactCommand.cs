@@ -15,8 +15,8 @@ internal sealed record ArtifactCommand(string Program, IReadOnlyList<string> Arg
         var path = package.ArtifactPath;
         return package.Artifact switch
         {
-            // The JVM's performance counters are in a mapped file that no longer exists when a
-            // checkpoint is restored.
+            // Disables the JVM's performance counters, because they are in a mapped file that no
+            // longer exists when a checkpoint is restored.
             ArtifactKind.Jar => new("java", ["-XX:-UsePerfData", "-jar", path!]),
             ArtifactKind.Node => new("node", [path!]),
             ArtifactKind.Python => new("python3", [path!]),

@@ -26,8 +26,8 @@ internal static class LineReader
     }
 
     /// <summary>
-    /// Passes on all complete lines. Returns the length of the incomplete line that remains at the
-    /// buffer's start.
+    /// Calls the delegate for each complete line in the buffer. Returns the length of the incomplete
+    /// line that remains at the start of the buffer.
     /// </summary>
     private static int TakeLines(byte[] buffer, int length, Action<string> line)
     {

@@ -35,7 +35,9 @@ internal sealed class OutputTail
         }
     }
 
-    /// <summary>Returns a sentence with the lines. Empty if there are none.</summary>
+    /// <summary>
+    /// Formats the last output lines for an error message. Empty if there was no output.
+    /// </summary>
     public string Quote()
     {
         lock (_lines)

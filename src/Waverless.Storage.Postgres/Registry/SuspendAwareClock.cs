@@ -24,7 +24,7 @@ internal static partial class SuspendAwareClock
                 );
             }
 
-            // On Windows and macOS, Stopwatch also advances while the machine is suspended.
+            // On Windows and macOS, Stopwatch keeps advancing while the machine is suspended.
             return Stopwatch.GetElapsedTime(0);
         }
     }

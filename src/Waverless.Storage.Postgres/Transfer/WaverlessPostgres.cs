@@ -13,7 +13,7 @@ public static class WaverlessPostgres
     /// continue with this data.
     /// </summary>
     /// <param name="dataFolder">Data folder of the node, which must be stopped.</param>
-    /// <param name="connectionString">Connection string of Npgsql.</param>
+    /// <param name="connectionString">Npgsql connection string.</param>
     /// <param name="ct">Cancels the copy. The database then contains none of the data.</param>
     /// <returns>Number of copied partitions and records.</returns>
     /// <exception cref="StorageException">
@@ -35,7 +35,7 @@ public static class WaverlessPostgres
     /// Copies the data of a cluster from the database to the data folder of a single node.
     /// </summary>
     /// <param name="connectionString">
-    /// Connection string of Npgsql. All hosts that use the database must be stopped.
+    /// Npgsql connection string. All hosts that use the database must be stopped.
     /// </param>
     /// <param name="dataFolder">New data folder. It must not contain a store.</param>
     /// <param name="ct">Cancels the copy. Delete the folder afterwards.</param>

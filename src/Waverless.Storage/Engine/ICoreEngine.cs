@@ -7,11 +7,11 @@ using Waverless.Maintenance;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Implements the internal interfaces of the public storage engines with their
+/// Implements the internal interfaces of the public storage engines by delegating to each engine's
 /// <see cref="EngineCore"/>.
 /// </summary>
 /// <remarks>
-/// The public members are declared on each engine, because the released API contains them there.
+/// Public members remain in the engine classes, because moving them here would break the released API.
 /// </remarks>
 internal interface ICoreEngine
     : IPartitionTransfer,

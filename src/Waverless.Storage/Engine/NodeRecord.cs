@@ -6,8 +6,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Reads and writes records that belong to the node and not to a partition. Versions that do not
-/// support a record leave it unchanged.
+/// Reads and writes records that belong to the node and not to a partition. A Waverless version that
+/// does not know a record leaves it unchanged.
 /// </summary>
 internal static class NodeRecord
 {
@@ -17,7 +17,7 @@ internal static class NodeRecord
     /// <summary>Secret that protects tokens against forgery.</summary>
     public const byte TokenSecret = 3;
 
-    /// <summary>Fenced shards, which accept no commits. One bit per shard.</summary>
+    /// <summary>Bitmap of the shards that are fenced, which means that they accept no commits.</summary>
     public const byte Fences = 4;
 
     /// <summary>State of the cluster that the node needs at its next start.</summary>

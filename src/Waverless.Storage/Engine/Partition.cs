@@ -68,7 +68,10 @@ internal sealed partial class Partition
     /// </summary>
     public PartitionIdentity Identity { get; }
 
-    /// <summary>Newest revision and change log floor, for readers on other threads.</summary>
+    /// <summary>
+    /// The newest revision, and the revision up to which the change log has been trimmed. Other
+    /// threads can read both.
+    /// </summary>
     public PartitionProgress Progress { get; }
 
     /// <summary>Sequencer that orders the commits.</summary>
@@ -128,8 +131,8 @@ internal sealed partial class Partition
     public bool IsDeleted => _isDeleted;
 
     /// <summary>
-    /// Starts recording the keys that commits write, or stops recording if the argument is null. The
-    /// change log is not trimmed while keys are recorded.
+    /// Starts recording the keys that commits write, or stops recording if <paramref name="touched"/>
+    /// is null. The change log is not trimmed while keys are recorded.
     /// </summary>
     public void Record(TouchedKeys? touched)
     {
@@ -173,7 +176,7 @@ internal sealed partial class Partition
                 && (pending.Commit.Transaction ?? group[first].Commit.Transaction) != null
             )
             {
-                // A database transaction contains exactly one commit.
+                // A commit that belongs to a database transaction must be written in its own batch.
                 return i;
             }
 
@@ -203,7 +206,8 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// Replaces the results of commits whose write failed, and announces the others.
+    /// If the write failed, replaces the results of its commits with that failure. Otherwise,
+    /// notifies the listener of the applied commits.
     /// </summary>
     private void Decide(
         List<PendingCommit> group,
@@ -220,7 +224,7 @@ internal sealed partial class Partition
             var pending = group[i];
             if (!outcome.IsWritten && pending.Decision.Result.Status != CommitStatus.Rejected)
             {
-                // The result of a commit that changed nothing is also invalid: it may depend on a
+                // Commits that changed nothing fail too, because their results may depend on another
                 // commit of this group that was not written.
                 pending.Decision = ApplyDecision.Answer(Failed(outcome));
             }
@@ -260,8 +264,8 @@ internal sealed partial class Partition
 
     private void Announce(Revision revision, Commit commit, SkippedOrdinals skipped)
     {
-        // Nothing is announced if the local copy of the partition was lost. The next owner then loads
-        // the events from the shared log.
+        // The listener is not notified if the local copy of the partition was lost. The next owner
+        // then loads the events from the shared log.
         var hasNews = commit.EventCount + commit.CompletionCount > 0 || commit.HasDeadlines;
         if (hasNews && Log is not { IsLost: true })
         {

@@ -10,7 +10,7 @@ namespace Waverless.Storage.Keyspaces;
 /// </summary>
 /// <param name="database">The database.</param>
 /// <param name="folder">
-/// New folder for the files. It must be on the same disk as the database, and is deleted in the end.
+/// New folder for the files. It must be on the same disk as the database, and is deleted after the load.
 /// </param>
 /// <param name="guard">Rejects records if the disk is nearly full. Null to disable it.</param>
 /// <param name="fileBytes">Size in bytes at which the next file begins.</param>
@@ -22,8 +22,8 @@ internal sealed class TableLoad(
 ) : IDisposable
 {
     /// <summary>
-    /// Default size of a file in bytes. RocksDB scans a whole file for cached pages after each megabyte, so
-    /// larger files take longer.
+    /// Default size of a table file in bytes. Larger files are slower to write, because RocksDB checks the
+    /// whole file for pages in the operating system's cache after each megabyte that it writes.
     /// </summary>
     public const long FileBytes = 32 * 1024 * 1024;
 
@@ -101,7 +101,9 @@ internal sealed class TableLoad(
         Delete(folder);
     }
 
-    /// <summary>Returns the path of a new folder for a load into a store.</summary>
+    /// <summary>
+    /// Returns a new folder path for the table files of a bulk load, inside the store's folder.
+    /// </summary>
     public static string FolderIn(string store) =>
         Path.Combine(store, FolderPrefix + Path.GetRandomFileName());
 
@@ -149,7 +151,7 @@ internal sealed class TableLoad(
         return file;
     }
 
-    /// <summary>Completes a file in the background, because the sync takes long.</summary>
+    /// <summary>Completes a file in the background, because syncing it to disk is slow.</summary>
     private void Finish(RocksTableFile file)
     {
         _file = null;

@@ -5,10 +5,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// A small file that records how far the write-ahead log must reach. Without it, a damaged log
-/// could not be distinguished from a shorter one, because RocksDB stops at the first damaged
-/// record. A timer writes the file at most 20 ms after a commit, so that commits do not wait for
-/// it. Thread-safe.
+/// A small marker file that records the last write that the write-ahead log must contain. RocksDB
+/// stops reading at the first damaged record, so without the marker a damaged log would look like a
+/// shorter one. A timer writes the marker at most 20 ms after a commit, so that commits do not wait
+/// for this write. Thread-safe.
 /// </summary>
 internal sealed class LogMark : IDisposable
 {
@@ -43,13 +43,13 @@ internal sealed class LogMark : IDisposable
     }
 
     /// <summary>
-    /// Required extent of the log, as recorded by the last process that had the store open.
+    /// The writes that the log must contain, as recorded by the last process that had the store open.
     /// </summary>
     public LogExtent Found { get; }
 
     /// <summary>
-    /// Opens or creates the file of a store. Null if the disk is too full to create it. The store
-    /// must still open in this case, so that its data can be read.
+    /// Opens or creates the marker file of a store. Returns null if the disk is too full to create
+    /// the file. The store must still open in this case, so that its data can be read.
     /// </summary>
     public static LogMark? Open(string folder)
     {
@@ -80,7 +80,7 @@ internal sealed class LogMark : IDisposable
         return Read(handle);
     }
 
-    /// <summary>Replaces the file of a store that is not open.</summary>
+    /// <summary>Replaces the marker file of a store that is not open.</summary>
     public static void Write(
         string file,
         Guid boot,
@@ -96,8 +96,8 @@ internal sealed class LogMark : IDisposable
     }
 
     /// <summary>
-    /// Starts to record the log of an opened store. All changes up to the given one are synced to
-    /// disk.
+    /// Starts tracking the writes of an opened store. The changes up to the sequence number
+    /// <paramref name="last"/> must already be synced to disk.
     /// </summary>
     public void Start(ulong last)
     {
@@ -106,8 +106,8 @@ internal sealed class LogMark : IDisposable
     }
 
     /// <summary>
-    /// Records on disk whether a crash of the system may lose commits that are acknowledged after
-    /// this call.
+    /// Records in the marker file whether commits are now acknowledged without a sync to disk. A
+    /// crash of the operating system can lose such commits.
     /// </summary>
     public void SetUnsynced(bool isUnsynced)
     {
@@ -134,8 +134,8 @@ internal sealed class LogMark : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // Ignore the error. The mark file keeps the manifest number and length that were last
-                // recorded.
+                // Ignore the error. The marker file keeps the last recorded number and length of
+                // RocksDB's manifest.
             }
         }
     }
@@ -191,7 +191,8 @@ internal sealed class LogMark : IDisposable
                     _logs = [.. LogScan.FilesOf(_folder).Select(LogScan.NumberOf).Take(LogsMax)];
                 }
 
-                // Record the manifest of the previous save, which has reached the disk by now.
+                // Record RocksDB's manifest as it was at the previous save, because that part has
+                // reached the disk by now.
                 var manifest = ManifestFile.Of(_folder);
                 _manifest = _manifest.Number == 0 ? manifest : _nextManifest;
                 _nextManifest = manifest;

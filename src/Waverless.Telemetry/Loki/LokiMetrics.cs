@@ -3,7 +3,7 @@ using Waverless.Diagnostics;
 
 namespace Waverless.Telemetry.Loki;
 
-/// <summary>Counts the log lines for Loki by outcome.</summary>
+/// <summary>Counts the log lines that are exported to Loki, grouped by outcome.</summary>
 internal sealed class LokiMetrics
 {
     private readonly Counter<long> _lines;

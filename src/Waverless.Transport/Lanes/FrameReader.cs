@@ -102,7 +102,8 @@ internal static class FrameReader
                 : Prefix(buffer.AsSpan(start), bodyBytesMax).FrameLength;
         if (needed <= buffer.Length && (needed > BufferBytes || buffer.Length <= 2 * BufferBytes))
         {
-            // Move the remaining data to the front only if there is no room behind it.
+            // Move the remaining data to the start of the buffer only if there is too little room at
+            // the end.
             if (kept == 0 || start + needed > buffer.Length || end == buffer.Length)
             {
                 buffer.AsSpan(start, kept).CopyTo(buffer);

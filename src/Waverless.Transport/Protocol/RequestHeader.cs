@@ -18,8 +18,8 @@ internal readonly record struct RequestHeader(
     private const int SpanIdBytes = 8;
 
     /// <summary>
-    /// Maximum length of a trace state in bytes, which is the length that W3C Trace Context requires to
-    /// be propagated. Longer trace states are omitted.
+    /// Maximum length of a trace state in bytes. W3C Trace Context requires propagation up to this
+    /// length. Longer trace states are omitted.
     /// </summary>
     private const int TraceStateBytesMax = 512;
 

@@ -21,9 +21,8 @@ namespace Waverless.Transport.Serving;
 internal sealed class Session
 {
     /// <summary>
-    /// The session ends if no data arrives for this multiple of
-    /// <see cref="TransportLimits.DeadAfter"/>. The other node sends several pings within this
-    /// time.
+    /// The session ends if no data arrives for <see cref="TransportLimits.DeadAfter"/> multiplied by
+    /// this factor. The other node sends several pings within that time.
     /// </summary>
     private const int DeadFactor = 2;
     private const int ChannelsMax = 64;

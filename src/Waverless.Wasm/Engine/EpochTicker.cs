@@ -10,7 +10,8 @@ namespace Waverless.Wasm.Engine;
 internal sealed class EpochTicker : IDisposable
 {
     /// <summary>
-    /// Interval between checks, which is also the maximum delay after a deadline.
+    /// Interval between two epoch increments. A running guest detects its deadline at most this much
+    /// too late.
     /// </summary>
     internal static readonly TimeSpan Period = TimeSpan.FromMilliseconds(5);
 
@@ -51,7 +52,7 @@ internal sealed class EpochTicker : IDisposable
     }
 
     /// <summary>
-    /// Marks a guest as running. Its activity must have been added with <see cref="Add"/>.
+    /// Marks a guest as running. <paramref name="turn"/> must have been registered with <see cref="Add"/>.
     /// </summary>
     internal void Enter(GuestActivity turn)
     {
@@ -92,8 +93,8 @@ internal sealed class EpochTicker : IDisposable
         _parked = true;
         Interlocked.MemoryBarrier();
 
-        // A guest that started before the barrier did not see that the ticker is about to sleep,
-        // and will not wake it. Check again whether a guest is running.
+        // A guest that started before _parked was set will not wake the ticker. Check again whether a
+        // guest is running.
         if (!IsActive() && !_stopping)
         {
             _wake.WaitOne();

@@ -8,7 +8,8 @@ namespace Waverless.Wasm.Loading;
 /// <summary>Creates the result of an invocation after its guest has ended.</summary>
 internal static class InvocationOutcome
 {
-    // Wasmtime's C API reports this case only as text. A test checks that the text has not changed.
+    // Wasmtime's C API reports an exhausted instance pool only through its error message. A test
+    // checks that the message has not changed.
     private const string PoolExhausted = "maximum concurrent";
 
     private const int MemoryHeadroomDivisor = 4;
@@ -83,9 +84,9 @@ internal static class InvocationOutcome
         $"Its memory had grown to {used} of {most} bytes (limits: memory).";
 
     /// <summary>
-    /// Creates the result of a guest that trapped. There is no trap for a lack of memory: a guest
-    /// usually aborts itself when its memory cannot grow. A trap therefore counts as out of memory
-    /// if the memory is almost full.
+    /// Creates the result of a guest that trapped. WebAssembly has no out-of-memory trap code: a
+    /// guest usually aborts itself when its memory cannot grow. A trap therefore counts as out of
+    /// memory if the guest's memory is almost full.
     /// </summary>
     private static InvocationResult Trapped(
         GuestContext guest,

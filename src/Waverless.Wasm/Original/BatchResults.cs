@@ -10,8 +10,8 @@ namespace Waverless.Wasm.Original;
 internal sealed class BatchResults
 {
     /// <summary>
-    /// Total size of the values in bytes above which the next batch deletes those of all earlier
-    /// batches.
+    /// Limit in bytes for the total size of the stored values. When the limit is exceeded, the next
+    /// batch deletes the values of all earlier batches.
     /// </summary>
     internal const int BytesMax = 16 << 20;
 

@@ -15,8 +15,8 @@ internal static class ProgressFunction
     [HostFunction.Define(OriginalFunctions.Module, Name, "iiii:", Report)];
 
     /// <summary>
-    /// Reports progress: the first argument is the completed work, and the second is the total. An empty
-    /// string means that there is no description.
+    /// Reports the progress of a job. The arguments are the completed work, the total work, and the
+    /// pointer and length of a description. The description may be empty.
     /// </summary>
     private static void Report(GuestContext guest, Span<RawValue> values)
     {

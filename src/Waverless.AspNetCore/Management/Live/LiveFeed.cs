@@ -6,8 +6,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Management.Live;
 
 /// <summary>
-/// Reads the state of the cluster every 2 s while clients are connected, and sends state and
-/// changes to all of them. Thread-safe.
+/// Reads the state of the cluster every 2 s while clients are connected, and sends the state and its
+/// changes to all connected clients. Thread-safe.
 /// </summary>
 internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
 {

@@ -3,8 +3,9 @@ using System.Globalization;
 namespace Waverless.Cli.Bench.Costs;
 
 /// <summary>
-/// Reads the usage of local processes and their descendants from <c>/proc</c> on Linux. For a node,
-/// this includes the processes of its apps, even those that have ended.
+/// Reads the processor time and memory use of local processes and their descendants from <c>/proc</c>
+/// on Linux. The figures for a node include the processes of its apps. The processor time also
+/// includes child processes that have ended.
 /// </summary>
 /// <param name="roots">Ids of the processes.</param>
 internal sealed class ProcessUsage(params int[] roots) : IUsageSource
@@ -76,7 +77,9 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
         private const int TimeFields = 4;
         private const int ResidentField = 21;
 
-        /// <summary>Reads the values. Null if the process has ended.</summary>
+        /// <summary>
+        /// Reads the <c>stat</c> file of a process. Returns null if the process has ended.
+        /// </summary>
         public static ProcessFacts? Read(string id)
         {
             string line;

@@ -24,10 +24,10 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
     public AppPackage? Served { get; private set; }
 
     /// <summary>
-    /// Builds and deploys the current files. If a reload is already running, another one follows
-    /// it.
+    /// Builds and deploys the app's current files. If a reload is already running, a second reload
+    /// starts when the first has finished.
     /// </summary>
-    /// <returns>A task that completes when no reload is left.</returns>
+    /// <returns>A task that completes when all requested reloads have finished.</returns>
     public Task ReloadAsync(CancellationToken ct)
     {
         lock (_gate)

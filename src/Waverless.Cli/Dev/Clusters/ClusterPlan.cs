@@ -22,7 +22,10 @@ internal static class ClusterPlan
                 .Zip(urls, (port, url) => $"addr: '127.0.0.1:{port}', http: '{url}'")
         );
 
-    /// <summary>Returns the cluster file for nodes with the given addresses, and the same roles.</summary>
+    /// <summary>
+    /// Returns the cluster file for nodes with the given addresses. All nodes are masters and
+    /// workers, and the first one also stores the metadata.
+    /// </summary>
     public static string Write(IReadOnlyList<IPEndPoint> addresses) =>
         WriteNodes(addresses.Select(address => $"addr: '{address}'"));
 

@@ -4,7 +4,7 @@ using System.Text;
 namespace Waverless.Cli.Experiments.Workloads;
 
 /// <summary>
-/// A workload that consists of a chain of calls. Each call sets a key, which starts the next one.
+/// A workload that consists of a chain of calls. Each call sets a key, which triggers the next call.
 /// </summary>
 internal static class LongChain
 {

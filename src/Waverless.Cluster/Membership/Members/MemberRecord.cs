@@ -1,9 +1,9 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// A claim about a node. Claims about a node are ordered by boot, incarnation and health. All
-/// members that have received the same claims agree on the latest one, regardless of the order in
-/// which the claims arrived.
+/// A claim about a node: the node's state as reported by one member of the cluster. Claims about the
+/// same node are ordered by boot number, incarnation and health. All members that have received the
+/// same claims agree on the latest one, regardless of the order in which the claims arrived.
 /// </summary>
 /// <param name="Boot">The boot number of the node. It is higher after each restart.</param>
 /// <param name="Incarnation">
@@ -33,16 +33,18 @@ internal sealed record MemberRecord(
             _ => Profile.IsLeaving ? MemberState.Leaving : MemberState.Alive,
         };
 
-    /// <summary>Whether the node may respond to messages.</summary>
+    /// <summary>
+    /// Whether the node is alive or only suspected, and can therefore be expected to respond.
+    /// </summary>
     public bool IsPresent => Health is MemberHealth.Alive or MemberHealth.Suspect;
 
     /// <summary>
-    /// This claim, or null if it states that the node is alive. Used to send the claim to the affected
-    /// node, which can then refute it.
+    /// This record, or null if it reports the node as alive. A record that is not null is sent to the
+    /// affected node, which can then refute it.
     /// </summary>
     public MemberRecord? IfAccused => Health == MemberHealth.Alive ? null : this;
 
-    /// <summary>Returns whether both claims are about the same boot and incarnation.</summary>
+    /// <summary>Returns whether both records have the same boot number and incarnation.</summary>
     public bool IsSameMoment(MemberRecord other) =>
         Boot == other.Boot && Incarnation == other.Incarnation;
 
@@ -50,7 +52,9 @@ internal sealed record MemberRecord(
     public bool Overrides(MemberRecord other) =>
         (Boot, Incarnation, Health).CompareTo((other.Boot, other.Incarnation, other.Health)) > 0;
 
-    /// <summary>Returns whichever of two claims about the same node takes precedence.</summary>
+    /// <summary>
+    /// Compares two records about the same node and returns the one that takes precedence.
+    /// </summary>
     public static MemberRecord Merge(MemberRecord one, MemberRecord other) =>
         other.Overrides(one) ? other : one;
 }

@@ -193,8 +193,8 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         && IsManifest(path[(path.LastIndexOf('/') + 1)..]);
 
     /// <summary>
-    /// Returns the package hash without hidden files, which earlier versions of Waverless ignored.
-    /// Null if the package has no such files.
+    /// Returns the package hash as earlier versions of Waverless computed it, ignoring hidden files.
+    /// Null if the package has no hidden files.
     /// </summary>
     private string? FormerHash(AppManifest manifest)
     {

@@ -44,10 +44,13 @@ internal sealed class KeyPartitioner
     public int PartitionOfValue(string value) =>
         PartitionOfValue(System.Text.Encoding.UTF8.GetBytes(value));
 
-    /// <summary>Returns the partition for a value of the selected placeholder.</summary>
+    /// <summary>
+    /// Returns the partition for a value of the placeholder by which keys are partitioned.
+    /// </summary>
     public int PartitionOfValue(ReadOnlySpan<byte> value)
     {
-        // FNV-1a hash with a finalizer, because the modulo depends mostly on the low bits.
+        // FNV-1a hash. A final step mixes the high bits into the low bits, because the partition
+        // number depends mostly on the low bits.
         var hash = 14695981039346656037UL;
         foreach (var b in value)
         {
@@ -71,7 +74,8 @@ internal sealed class KeyPartitioner
         ];
 
     /// <summary>
-    /// Returns the grants of an app that determine partitions, without duplicate rules.
+    /// Returns the key declarations of an app that select a placeholder for partitioning.
+    /// Declarations with the same pattern and placeholder are returned once.
     /// </summary>
     public static ImmutableArray<KeyPatternGrant> GrantsOf(AppManifest manifest) =>
         [

@@ -74,7 +74,8 @@ internal sealed class FunctionRuns(FunctionAddress function)
     }
 
     /// <summary>
-    /// Adds the invocations that ended since a time, including those of the current step.
+    /// Adds the invocations that have ended since the given time to <paramref name="sum"/>, including
+    /// those of the current time step.
     /// </summary>
     public void AddTo(RunSum sum, long since)
     {

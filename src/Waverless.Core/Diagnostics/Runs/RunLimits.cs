@@ -4,26 +4,31 @@ namespace Waverless.Diagnostics.Runs;
 internal static class RunLimits
 {
     /// <summary>
-    /// Maximum number of functions with their own statistics. Invocations of other functions count
-    /// only for the node.
+    /// Maximum number of functions with their own statistics. Invocations of further functions are
+    /// counted only in the node's totals.
     /// </summary>
     public const int FunctionsMax = 4_096;
 
     /// <summary>
-    /// Maximum number of functions with their own time series. These are the busiest ones.
+    /// Maximum number of functions with their own time series. The busiest functions are selected.
     /// </summary>
     public const int CoursesMax = 32;
 
     /// <summary>Length of a short time step in seconds.</summary>
     public const int StepSeconds = 10;
 
-    /// <summary>Number of seconds for which short steps are kept.</summary>
+    /// <summary>
+    /// Number of seconds for which a time series keeps data at a resolution of <see cref="StepSeconds"/>.
+    /// </summary>
     public const int StepsKeptSeconds = 3_600;
 
     /// <summary>Length of a long time step in seconds.</summary>
     public const int LongStepSeconds = 300;
 
-    /// <summary>Number of seconds for which long steps are kept.</summary>
+    /// <summary>
+    /// Number of seconds for which a time series keeps data at a resolution of
+    /// <see cref="LongStepSeconds"/>.
+    /// </summary>
     public const int LongStepsKeptSeconds = 86_400;
 
     /// <summary>

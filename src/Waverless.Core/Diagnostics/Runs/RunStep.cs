@@ -6,7 +6,7 @@ namespace Waverless.Diagnostics.Runs;
 /// <param name="Process">Usage of the node's process. Default if it was not measured.</param>
 internal readonly record struct RunStep(long Start, RunCounts Counts, ProcessLoad Process = default)
 {
-    /// <summary>Returns a step that combines this step with another one.</summary>
+    /// <summary>Returns the combined statistics of this time step and another one.</summary>
     public RunStep With(in RunStep other)
     {
         var sum = new RunSum();

@@ -17,10 +17,13 @@ internal interface IEntityStore
     /// </summary>
     ValueTask<IndexState> ExpectStateAsync(KvKey key) => IndexState.ReadAsync(this, key);
 
-    /// <summary>Called if the expected state was outdated, or was changed by a commit.</summary>
+    /// <summary>
+    /// Discards the cached index state of an entity type. Called if that state was outdated or a
+    /// commit has changed it.
+    /// </summary>
     void ForgetState(KvKey key)
     {
-        // Only stores that keep the state override this method.
+        // Only stores that cache index states override this method.
     }
 
     /// <summary>Commits changes that start no functions.</summary>
@@ -37,6 +40,6 @@ internal interface IEntityStore
     /// </summary>
     void Remember(KvKey key, StoredEntity? entity)
     {
-        // Only stores that keep states override this method.
+        // Only stores that cache entities override this method.
     }
 }

@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Caches the entities that a store has recently written. If another program has changed an entity
-/// since then, a condition of the next commit detects the change. Thread-safe.
+/// Caches the entities that a store has recently written. A commit that relies on a cached entity is
+/// conditional, and fails if another program has changed the entity in the meantime. Thread-safe.
 /// </summary>
 internal sealed class KnownEntities
 {
@@ -41,7 +41,7 @@ internal sealed class KnownEntities
             return;
         }
 
-        // The number can be too high, because removed entities are not subtracted.
+        // _count can exceed the number of cached entities, because removals do not decrement it.
         if (Interlocked.Increment(ref _count) > EntitiesMax)
         {
             _entities.Clear();

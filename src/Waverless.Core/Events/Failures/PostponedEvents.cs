@@ -1,9 +1,9 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the events of a lane that are waiting for their due time or running after it. Detects
-/// duplicates, because disk reads can return these events again until their records are deleted. Not
-/// thread-safe: callers hold the lock of the lane.
+/// Tracks the postponed events of a lane, both while they wait for their due time and while they run.
+/// Detects duplicates, because disk reads can return these events again until their records are
+/// deleted. Not thread-safe: callers hold the lock of the lane.
 /// </summary>
 internal sealed class PostponedEvents(int countMax, int bytesMax)
 {
@@ -19,8 +19,8 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     public long Bytes { get; private set; }
 
     /// <summary>
-    /// Whether the limit is reached. The lane then starts no new events, because they may need a
-    /// retry.
+    /// Whether the number or total size of the postponed events has reached its limit. The lane then
+    /// starts no new events, because there would be no room for their retries.
     /// </summary>
     public bool IsFull => _known.Count >= countMax || Bytes >= bytesMax;
 

@@ -3,9 +3,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Reads the events of a lane from disk when there is room in memory. Retries are read first,
-/// because each one holds an ordering key that later ready events wait for. The skipped events of
-/// ordering keys follow, and then the remaining events. Only one read runs at a time.
+/// Reads the events of a lane from disk when there is room in memory. Retries are read first, because each
+/// one holds an ordering key that later ready events wait for. Next come events that were skipped earlier
+/// because of their ordering key, and then all remaining events. Only one read runs at a time.
 /// </summary>
 /// <param name="inbox">Inbox of the partition.</param>
 /// <param name="lane">The lane.</param>

@@ -5,7 +5,7 @@ namespace Waverless.Events;
 /// <summary>Runs the events of lanes.</summary>
 internal interface ILaneDispatcher
 {
-    /// <summary>Starts a drain of a lane that has events to run.</summary>
+    /// <summary>Starts to run the waiting events of a lane.</summary>
     void Start(FunctionLane lane);
 }
 

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Waverless.History;
 
 /// <summary>
-/// The position of an entry in a list, which may contain the entries of several nodes. Entries are
-/// ordered by the time at which they ended. The text form of a cursor has the same sort order.
+/// The position of an entry in a history list, which may contain the entries of several nodes.
+/// Entries are ordered by their end time. Cursors keep this order when they are converted to strings.
 /// </summary>
 /// <param name="EndedMicros">End time of the invocation, in Unix microseconds.</param>
 /// <param name="Id">Id of the entry as text.</param>

@@ -5,7 +5,7 @@ namespace Waverless.Invocations;
 /// <summary>Decides on which node of a cluster a call runs. Thread-safe.</summary>
 internal interface ICallRouter
 {
-    /// <summary>Returns the place where a call should run.</summary>
+    /// <summary>Decides whether a call runs on this node, runs on another node, or is rejected.</summary>
     /// <param name="function">Function that is called.</param>
     /// <param name="route">Other properties of the call.</param>
     CallPlace PlaceOf(DeployedFunction function, in CallRoute route);

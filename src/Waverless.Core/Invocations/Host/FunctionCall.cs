@@ -13,7 +13,7 @@ namespace Waverless.Invocations;
 /// Record that receives the response. Null if the response is not recorded.
 /// </param>
 /// <param name="Claim">
-/// Event that this node runs for the partition's owner. Null if there is none.
+/// Event that this node runs on behalf of the node that owns the partition. Null if there is none.
 /// </param>
 internal readonly record struct FunctionCall(
     Invocation Invocation,

@@ -27,12 +27,12 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     private bool _isCold;
     private bool _hasWaited;
 
-    // Index of the event in the batch whose key is stored in _ownKey.
+    // Index within the batch of the event that _ownKey belongs to.
     private int _begun;
     private TraceRef _trace;
     private Activity? _activity;
 
-    // Position in the batch of the event that _ownKey belongs to.
+    // Activity for log lines that arrive on a thread without a current activity.
     private Activity? _around;
 
     public FunctionRunner Runner => runner;

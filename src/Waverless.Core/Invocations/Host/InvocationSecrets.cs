@@ -3,13 +3,13 @@ using Waverless.History;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Values of the sensitive fields in the input of an invocation. Replaces them in texts that the
-/// function has written.
+/// Holds the values of the sensitive fields in an invocation's input, and masks these values in
+/// strings that the function has written.
 /// </summary>
 internal sealed class InvocationSecrets
 {
     /// <summary>
-    /// Minimum length of a value in characters. Shorter ones occur in texts by chance.
+    /// Minimum length in characters of a value that is masked. Shorter values would match unrelated text.
     /// </summary>
     private const int LengthMin = 4;
 
@@ -47,7 +47,7 @@ internal sealed class InvocationSecrets
         return new InvocationSecrets(found);
     }
 
-    /// <summary>Replaces the sensitive values in a text.</summary>
+    /// <summary>Masks the sensitive values in a string.</summary>
     public string Mask(string text) =>
         _values.Aggregate(
             text,
@@ -56,7 +56,8 @@ internal sealed class InvocationSecrets
         );
 
     /// <summary>
-    /// Returns an exception for the log. It has the same text, without the sensitive values.
+    /// Returns an exception that is safe to log: its text is that of the given exception, with the
+    /// sensitive values masked.
     /// </summary>
     public Exception Mask(Exception exception)
     {

@@ -98,8 +98,9 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     public void Dispose() => _source.Dispose();
 
     /// <summary>
-    /// Returns the parent context for the span of a run. If the parent is the current activity, returns its
-    /// local context, so that samplers skip the run when that activity is not sampled.
+    /// Returns the parent context for the span of a run. If the parent is the current activity, the
+    /// result is that activity's own context, which is not marked as remote. Samplers then skip the
+    /// run if the activity is not sampled.
     /// </summary>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around
@@ -161,7 +162,8 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     }
 
     /// <summary>
-    /// Returns links to the traces of the batch's events, except for the span's parent.
+    /// Returns links to the traces of the events in a batch. The trace of the first event is omitted,
+    /// because it is the parent of the batch's span.
     /// </summary>
     private static List<ActivityLink> Links(EventWindow window) =>
         [

@@ -11,9 +11,9 @@ internal static class SharedWrites
     private const string Qualifier = "@";
 
     /// <summary>
-    /// Converts a batch to a commit of the other app. Returns the reason if this is not possible:
-    /// the keys belong to several partitions, or the batch contains operations of the function's
-    /// own app.
+    /// Converts a batch that writes another app's shared keys to a commit of that app. Returns null
+    /// on success. Returns a rejection if the keys belong to several partitions, or if the batch also
+    /// contains operations of the function's own app.
     /// </summary>
     /// <param name="commits">The commit pipeline, which determines partitions.</param>
     /// <param name="writer">App of the function.</param>

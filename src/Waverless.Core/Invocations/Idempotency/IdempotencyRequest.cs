@@ -3,7 +3,7 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>A call with an idempotency key that has not been validated yet.</summary>
+/// <summary>A call that has an idempotency key. The key has not been validated yet.</summary>
 /// <param name="Home">Partition of the call.</param>
 /// <param name="Principal">Caller to which the key belongs.</param>
 /// <param name="Key">The idempotency key.</param>
@@ -31,7 +31,8 @@ internal readonly record struct IdempotencyRequest(
         };
 
     /// <summary>
-    /// Returns the principal with a prefix, so that it cannot equal the name of an app.
+    /// Returns the caller's principal, prefixed with the kind of trigger. The prefix ensures that the
+    /// result never equals the name of an app.
     /// </summary>
     public static string PrincipalOf(InvocationRequest request) =>
         request.Principal is { } principal

@@ -46,7 +46,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     /// </summary>
     /// <value>Default: null.</value>
     /// <exception cref="ArgumentException">
-    /// The text is too long or contains control characters.
+    /// The value is too long or contains control characters.
     /// </exception>
     public string? ContentType
     {
@@ -55,12 +55,12 @@ public sealed class KvBlobWriter : IAsyncDisposable
     }
 
     /// <summary>
-    /// Name for downloads that is stored with the blob, for example <c>cat.png</c>. At most 1,024
-    /// characters. Set it before the blob is complete.
+    /// File name that is stored with the blob and used for downloads, for example <c>cat.png</c>. At
+    /// most 1,024 characters. Set it before the blob is complete.
     /// </summary>
     /// <value>Default: null.</value>
     /// <exception cref="ArgumentException">
-    /// The text is too long or contains control characters.
+    /// The value is too long or contains control characters.
     /// </exception>
     public string? FileName
     {

@@ -1,9 +1,10 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Returns the result of a commit before the commit is durable, if the engine supports it
-/// (<see cref="IEarlyEvents"/>). Only a function whose effects are all part of later commits to the same
-/// partition may use such a result, because those commits fail if this commit is lost.
+/// Provides the result of a commit before the commit is durable, if the engine implements
+/// <see cref="IEarlyEvents"/>. The commit can still be lost, and later commits to the same partition
+/// then fail. A function may therefore use an early result only if its sole effects are commits to
+/// that partition.
 /// </summary>
 internal sealed class EarlyResult
 {
@@ -12,15 +13,16 @@ internal sealed class EarlyResult
     );
 
     /// <summary>
-    /// Sets the early result. Called when the store has applied the commit and announced its events.
+    /// Sets the result before the commit is durable. Called when the store has applied the commit and
+    /// notified its listener of the commit's events.
     /// </summary>
     public void Applied(CommitResult result) => _result.TrySetResult(result);
 
     /// <summary>
-    /// Returns the result as soon as the store has applied the commit, or at the latest when the commit is
-    /// durable or has failed.
+    /// Returns the commit's result as soon as the store has applied the commit. If the store reports
+    /// no early result, waits until the commit is durable or has failed.
     /// </summary>
-    /// <param name="committing">The commit, which ends when it is durable or has failed.</param>
+    /// <param name="committing">Task that completes when the commit is durable or has failed.</param>
     public ValueTask<CommitResult> OrEndOf(ValueTask<CommitResult> committing)
     {
         if (committing.IsCompletedSuccessfully)

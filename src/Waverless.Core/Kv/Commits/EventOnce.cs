@@ -24,6 +24,8 @@ public readonly record struct EventOnce(
     /// <summary>Maximum length of a fingerprint in bytes.</summary>
     public const int FingerprintBytesMax = 64;
 
-    /// <summary>Number of bytes that the store appends to the fingerprint.</summary>
+    /// <summary>
+    /// Size in bytes of the event's revision and ordinal, which follow the fingerprint in the stored record.
+    /// </summary>
     internal const int IdentityBytes = sizeof(ulong) + sizeof(int);
 }

@@ -34,7 +34,7 @@ public static class KvStoreMessageExtensions
         return store.CommitAsync(new KvBatch().Enqueue(function, payload.Span, chosen), ct);
     }
 
-    /// <summary>Enqueues a message with UTF-8 text for a function.</summary>
+    /// <summary>Enqueues a text message for a function. The text is encoded as UTF-8.</summary>
     /// <param name="store">Store of the sender's app.</param>
     /// <param name="function">
     /// Address in the form <c>app/function</c>, or the name of a function in the store's app.

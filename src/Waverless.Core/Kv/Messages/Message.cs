@@ -18,7 +18,9 @@ internal sealed record Message(
     MessageOptions Options
 )
 {
-    /// <summary>Scope of the idempotency key. Null if the scope is the sender's app.</summary>
+    /// <summary>
+    /// Caller to which the idempotency key belongs. Null if the key belongs to the sender's app.
+    /// </summary>
     public string? Principal { get; init; }
 
     /// <summary>Flags that the platform sets on the event.</summary>
@@ -31,8 +33,8 @@ internal sealed record Message(
     public ReadOnlyMemory<byte> Request { get; init; }
 
     /// <summary>
-    /// Whether the sender is a workflow. A workflow may call any function that accepts calls or messages,
-    /// without listing the function in its manifest.
+    /// Whether the sender is a workflow. A workflow may call any function that accepts calls or
+    /// messages, even if the workflow does not declare that function as a target.
     /// </summary>
     public bool IsOfWorkflow { get; init; }
 
@@ -80,7 +82,8 @@ internal sealed record Message(
             );
         }
 
-        // Set the flag only for JSON strings, because an event record without flags is shorter.
+        // Set JsonRequest only if the payload is a JSON string, because an event record without flags
+        // is shorter.
         var isText = options.IsJson && payload.Span.StartsWith("\""u8);
         return new Message(TargetOf(function), payload, options)
         {

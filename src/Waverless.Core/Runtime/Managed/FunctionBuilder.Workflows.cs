@@ -4,7 +4,9 @@ namespace Waverless.Runtime.Managed;
 
 public sealed partial class FunctionBuilder
 {
-    /// <summary>Marks the function as a workflow, which messages start and continue.</summary>
+    /// <summary>
+    /// Marks the function as a workflow. A workflow is started and resumed by messages.
+    /// </summary>
     /// <exception cref="ArgumentException">
     /// The function has a setting that workflows do not support.
     /// </exception>

@@ -192,8 +192,8 @@ internal static class WarmPlan
     }
 
     /// <summary>
-    /// Reduces the numbers to what the node can keep. Each app first gets one instance, in the
-    /// given order, and then the remaining instances are distributed in the same order.
+    /// Reduces the wanted instance counts to fit the node's limit for warm instances. Each app first gets
+    /// one instance, in the given order. The remaining instances are then distributed in the same order.
     /// </summary>
     /// <param name="wanted">
     /// The number of instances of each app, highest demand first. It is changed in place.

@@ -10,14 +10,14 @@ namespace Waverless.Timers;
 /// The store time of the first of these commits, in Unix milliseconds.
 /// </param>
 /// <param name="LastMs">
-/// Latest known time of the clock while it was ahead, in Unix milliseconds.
+/// Latest time that the clock is known to have shown while it was ahead, in Unix milliseconds.
 /// </param>
 /// <param name="NowMs">Correct time at which the error was detected, in Unix milliseconds.</param>
 internal readonly record struct ClockNote(long FirstMs, long LastMs, long NowMs)
 {
     private const int Bytes = 3 * sizeof(long);
 
-    /// <summary>Key of the record in the system area of the partition.</summary>
+    /// <summary>Key under which the note is stored in the system area of the partition.</summary>
     public static readonly byte[] Key = "clock-ahead"u8.ToArray();
 
     /// <summary>Time by which the clock was ahead, in milliseconds.</summary>

@@ -5,8 +5,8 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Reads a page of workflows from the partitions of all apps, one after the other. The end of a page is the
-/// partition and the key at which the scan stopped.
+/// Reads a page of workflows by scanning the partitions of all apps in turn. The page's continuation
+/// token consists of the partition and the key at which the scan stopped.
 /// </summary>
 internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
 {
@@ -46,7 +46,10 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         return new WorkflowPage(_found, null);
     }
 
-    /// <summary>Reads a partition. Returns the key at which the page ends, or null.</summary>
+    /// <summary>
+    /// Adds the workflows of a partition to the page. Returns the key at which the page ends, or null
+    /// if the scan reached the end of the partition.
+    /// </summary>
     private async ValueTask<string?> ScanAsync(
         PartitionId partition,
         string? before,

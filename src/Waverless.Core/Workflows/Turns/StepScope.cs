@@ -65,12 +65,15 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
     public void Enter() => Running.Value = this;
 
     /// <summary>
-    /// Connects to the database, so that the step does not block its thread while connecting.
+    /// Opens the database connection asynchronously, so that the step does not block its thread to
+    /// open it later.
     /// </summary>
     public ValueTask ConnectAsync(CancellationToken ct) =>
         Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
 
-    /// <summary>Disposes the services. A transaction that was not committed is rolled back.</summary>
+    /// <summary>
+    /// Disposes the service scope. A transaction that was not committed is rolled back.
+    /// </summary>
     public async ValueTask ReleaseAsync()
     {
         lock (_lock)

@@ -11,16 +11,16 @@ internal sealed record LoadedWorkflow(
 );
 
 /// <summary>
-/// Keeps the recently continued workflows of a function in memory if their histories are long. Otherwise,
-/// each message would run the code with the whole history again. Thread-safe.
+/// Keeps a function's recently active workflows in memory if their histories are long. Without the
+/// cache, each message would replay the workflow's whole history. Thread-safe.
 /// </summary>
 /// <remarks>An entry can be outdated. The caller must compare it with the store.</remarks>
 /// <param name="cachedFrom">Number of items that a history must have to be kept.</param>
 internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.CachedFrom)
 {
     /// <summary>
-    /// Minimum number of history items for a workflow to be cached. From this length on, a replay of the code
-    /// takes longer than a commit.
+    /// Minimum number of history items for a workflow to be cached. Replaying a history of this
+    /// length or more takes longer than a commit.
     /// </summary>
     public const int CachedFrom = 32;
 

@@ -5,7 +5,7 @@ using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
-/// <content>Converts the message of the turn to inputs for the code.</content>
+/// <content>Converts the message that started this turn to inputs for the workflow's code.</content>
 internal sealed partial class WorkflowTurn
 {
     private ReadOnlyMemory<byte> Payload => _call.Event!.Payload;
@@ -18,8 +18,8 @@ internal sealed partial class WorkflowTurn
 
     private Workflow NewStatus()
     {
-        // Stores the status before the first step starts, so that callers can find the workflow while that
-        // step runs.
+        // Stores the workflow's status before the first step starts, so that callers can find the
+        // workflow while that step runs.
         _mustSave = _isStatusOutdated = true;
         return new Workflow
         {
@@ -87,7 +87,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Adds the input of the workflow. Returns false if there is a workflow with the same id.
+    /// Adds the workflow's start input to the list. Returns false if a workflow with the same id has
+    /// already started.
     /// </summary>
     private bool Start(List<HistoryItem> inputs)
     {
@@ -169,8 +170,9 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Removes a step and all later ones from the history, so that the code runs again from there. Returns
-    /// the inputs that the remaining steps received after that point.
+    /// Removes a step and everything after it from the history, so that the workflow runs again from
+    /// that step. Returns the inputs to deliver: the removed events, the removed outcomes of earlier
+    /// steps, and the waiting inputs.
     /// </summary>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {

@@ -50,7 +50,8 @@ internal static class ClientReader
 
     private static List<ClientMethod> MethodsOf(INamedTypeSymbol functions, AttributeData declared)
     {
-        // Errors of the functions are reported at their own class.
+        // Errors in the functions are ignored here. They are reported for the class that declares the
+        // functions.
         var app = declared.ConstructorArguments.FirstOrDefault().Value as string ?? "";
         var json = ClassReader.JsonOf(declared);
         var methods = new List<ClientMethod>();

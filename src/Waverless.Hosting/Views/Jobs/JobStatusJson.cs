@@ -12,7 +12,7 @@ internal static class JobStatusJson
     public static string NameOf(JobState state) => state.ToString().ToLowerInvariant();
 #pragma warning restore CA1308
 
-    /// <summary>Writes the members of an object.</summary>
+    /// <summary>Writes the status of a job as properties of the current JSON object.</summary>
     /// <param name="json">The writer, positioned within an object.</param>
     /// <param name="job">The job.</param>
     /// <param name="withErrors">

@@ -8,7 +8,9 @@ namespace Waverless.Storage.Engine;
 /// <summary>Reads a partition's index of deadlines.</summary>
 internal static class DeadlineReader
 {
-    /// <summary>Returns the first keys whose deadline is within a time range.</summary>
+    /// <summary>
+    /// Returns up to <paramref name="limit"/> keys whose deadlines are within a time range, earliest first.
+    /// </summary>
     public static List<ExpiringKey> Read(
         IKeyspaceView keyspace,
         PartitionKeys keys,
