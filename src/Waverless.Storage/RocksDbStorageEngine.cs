@@ -142,7 +142,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         {
             throw new StorageException(
                 StorageError.Failed,
-                $"storage: a checkpoint in {folder} failed: {e.Message}",
+                $"storage: creating a checkpoint in {folder} failed: {e.Message}",
                 e
             );
         }

@@ -56,8 +56,8 @@ internal static partial class Log
     [LoggerMessage(
         1548,
         LogLevel.Warning,
-        "The map in the cluster's metadata (epoch {Found}) lacked changes that this node has seen. "
-            + "Both maps were merged into epoch {Joined}."
+        "The partition map in the cluster's metadata (epoch {Found}) lacked changes that this node "
+            + "has seen. The stored map and this node's map were merged into epoch {Joined}."
     )]
     public static partial void MapJoined(ILogger logger, ulong found, ulong joined);
 
@@ -75,7 +75,7 @@ internal static partial class Log
     [LoggerMessage(
         1551,
         LogLevel.Warning,
-        "This node goes into service although data is missing. {Reason}"
+        "This node starts serving requests although data is missing. {Reason}"
     )]
     public static partial void LossAccepted(ILogger logger, string reason);
 

@@ -100,7 +100,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         if (wanted.After is { } after && !JobId.IsKey(after))
         {
             throw new ArgumentException(
-                $"'{after}' is not the end of a page; expected the value 'next' of an earlier page."
+                $"'{after}' is not a valid page token; expected the 'next' value of an earlier page."
             );
         }
 

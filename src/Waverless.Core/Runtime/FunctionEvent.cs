@@ -80,7 +80,7 @@ public sealed class FunctionEvent
         if (_window is null)
         {
             throw new InvalidOperationException(
-                "The function does not use 'batch'; expected an exception to report that the event "
+                "The function does not use 'batch'. Throw an exception to report that the event "
                     + "has failed."
             );
         }

@@ -136,8 +136,8 @@ internal sealed class ReadSet(FunctionAddress function)
     private InvocationRefusedException TooMany(string bound) =>
         new(
             InvocationStatus.TooManyReads,
-            $"'{function}' read more than {bound} in one run. Scan one range, which has no limit, or "
-                + "use 'isolation: snapshot'."
+            $"'{function}' read more than {bound} in one run. Scan a single range, which can contain "
+                + "any number of keys, or use 'isolation: snapshot'."
         );
 
     /// <summary>

@@ -158,7 +158,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             if (input is not null)
             {
                 throw new ArgumentException(
-                    "A new input needs a step from which the workflow runs again, such as 0.",
+                    "A new input needs a step from which the workflow runs again; use step 0 for the start.",
                     nameof(input)
                 );
             }

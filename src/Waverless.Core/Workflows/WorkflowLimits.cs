@@ -79,7 +79,7 @@ internal static class WorkflowLimits
 
     private static string? Refuse(string text, int max, int length) =>
         length is 0 || length > max ? $"has length {length}; expected 1 to {max}"
-        : text.Any(char.IsControl) ? "contains control characters; expected none"
-        : text.Contains('/') ? "contains '/'; expected none"
+        : text.Any(char.IsControl) ? "must not contain control characters"
+        : text.Contains('/') ? "must not contain '/'"
         : null;
 }

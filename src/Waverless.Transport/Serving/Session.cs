@@ -138,7 +138,7 @@ internal sealed class Session
 
         if (_idle.Tick() >= Node.Limits.DeadAfter * DeadFactor)
         {
-            End(TransportErrorCode.ConnectionLost, "No data has arrived for too long.");
+            End(TransportErrorCode.ConnectionLost, "The other node sent no data in time.");
         }
     }
 

@@ -44,7 +44,7 @@ internal static class ClusterPlan
                 throw new ToolException(
                     ExitCode.Failed,
                     "no_ports",
-                    $"There are no {count} free ports between {FirstPort} and {LastPort}."
+                    $"Could not find {count} free ports between {FirstPort} and {LastPort}."
                 );
             }
 

@@ -10,7 +10,7 @@ internal sealed class ClusterOptions
 {
     private static readonly Option<string[]> Scheduler = new("--scheduler")
     {
-        Description = "Only this scheduler in the cluster. May be repeated",
+        Description = "Measures only this scheduler in the cluster. May be repeated",
         HelpName = "NAME",
     };
 

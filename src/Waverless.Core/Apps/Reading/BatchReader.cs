@@ -20,7 +20,7 @@ internal static class BatchReader
         var within = scalars.Duration(fields["within"], TimeSpan.Zero, FunctionBatch.WithinMax);
         if (fields["events"] is null)
         {
-            context.Errors.Add(entry.Key, "'batch' has no number of events", "events: N");
+            context.Errors.Add(entry.Key, "'batch' is missing the number of events", "events: N");
         }
 
         return events is { } count and > 1

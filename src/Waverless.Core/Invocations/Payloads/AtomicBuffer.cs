@@ -72,7 +72,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
-                $"The invocation writes more than {commits.Limits.BatchOperationsMax} operations. "
+                $"The invocation has more than {commits.Limits.BatchOperationsMax} write operations. "
                     + "To write in several commits, use 'commit: immediate'."
             );
         }

@@ -24,8 +24,8 @@ public static class FunctionContextFailureExtensions
         {
             throw new InvocationRefusedException(
                 InvocationStatus.BadPayload,
-                $"'{context.Address}' requires a failed event, but its payload describes none; expected "
-                    + "a function that only dead letters start."
+                $"'{context.Address}' requires a failed event, but its payload does not contain one. "
+                    + "Start this function only through dead letters."
             );
         }
     }

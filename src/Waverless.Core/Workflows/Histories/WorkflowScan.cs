@@ -118,7 +118,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             )
             ? (new PartitionId(parts[0], number), parts[2])
             : throw new ArgumentException(
-                $"'{after}' is not the end of a page; expected the value 'next' of an earlier page."
+                $"'{after}' is not a valid page token; expected the 'next' value of an earlier page."
             );
     }
 }
