@@ -8,10 +8,10 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed record NodeProbe
 {
-    /// <summary>Counts the work of the node.</summary>
+    /// <summary>Counts the calls, events and background tasks that are running on the node.</summary>
     public required NodeActivity Activity { get; init; }
 
-    /// <summary>Receives the invocations and events.</summary>
+    /// <summary>Observer that is notified of the node's invocations and events.</summary>
     public required IInvocationObserver Observer { get; init; }
 
     /// <summary>

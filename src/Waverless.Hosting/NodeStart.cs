@@ -41,8 +41,8 @@ internal sealed class NodeStart(
     {
         lock (_lock)
         {
-            // Run on another thread, because the caller holds the lock and may only want to read a
-            // key.
+            // Open the node on another thread, because this thread holds _lock and may belong to a
+            // caller that only reads a key.
             return _opening ??= Task.Run(() => OpenOnceAsync(ct), CancellationToken.None);
         }
     }

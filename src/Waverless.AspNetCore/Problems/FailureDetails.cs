@@ -8,9 +8,8 @@ using Waverless.AspNetCore.Management;
 namespace Waverless.AspNetCore.Problems;
 
 /// <summary>
-/// Decides whether the caller of a function sees the reason for a failure. The text may quote an
-/// exception, which can contain names of machines, users and tables. Added to function routes as
-/// metadata.
+/// Endpoint metadata that decides whether the caller of a function sees the reason for a failure. The
+/// reason may quote an exception, which can contain names of machines, users and tables.
 /// </summary>
 internal sealed class FailureDetails
 {
@@ -44,8 +43,8 @@ internal sealed class FailureDetails
         || await details._signIn.FindAsync(context) is not null;
 
     /// <summary>
-    /// Applies the visibility rules for failure details to a request whose endpoint belongs to the host and
-    /// returns the result of a function.
+    /// Applies the visibility rules for failure details to a request. Used when one of the host's own
+    /// endpoints returns the result of a function.
     /// </summary>
     public static void ApplyTo(HttpContext context)
     {

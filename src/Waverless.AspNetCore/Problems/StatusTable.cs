@@ -46,7 +46,9 @@ internal static class StatusTable
     );
     public static readonly ProblemKind TimedOut = new(504, "timed_out", "The deadline passed");
 
-    /// <summary>Appears only in logs, because the caller has disconnected.</summary>
+    /// <summary>
+    /// The caller has disconnected. This problem appears only in logs, because no response can be sent.
+    /// </summary>
     public static readonly ProblemKind Cancelled = new(499, "cancelled", "The caller disconnected");
     public static readonly ProblemKind Failed = new(500, "failed", "The function failed");
     public static readonly ProblemKind Trapped = new(500, "trapped", "The function trapped");

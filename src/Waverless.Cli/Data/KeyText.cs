@@ -4,7 +4,8 @@ using Waverless.Cli.Nodes;
 namespace Waverless.Cli.Data;
 
 /// <summary>
-/// Formats keys that are not valid UTF-8 in base64. Commands accept the same format.
+/// Formats keys for output. A key that is not valid UTF-8 is shown in base64. Commands accept the same
+/// format.
 /// </summary>
 internal static class KeyText
 {

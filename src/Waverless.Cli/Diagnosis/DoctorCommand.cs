@@ -70,7 +70,8 @@ internal static class DoctorCommand
 
         if (nodes is { } told && run.Url.IsLoopback)
         {
-            // The node has already run the same checks on this machine.
+            // The node runs on this machine, so remove the local findings that its report already
+            // contains.
             var names = told.List("checks").Select(check => check.Text("name")).ToHashSet();
             here.RemoveAll(finding => names.Contains(finding.Name));
         }

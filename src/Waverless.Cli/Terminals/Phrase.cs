@@ -1,13 +1,13 @@
 namespace Waverless.Cli.Terminals;
 
-/// <summary>A text with a tone. Used for table cells and parts of lines.</summary>
+/// <summary>A string that is printed in a colour. Used for table cells and parts of lines.</summary>
 /// <param name="Text">The text. Control characters in it are escaped when it is printed.</param>
 /// <param name="Tone">Tone, which determines the colour.</param>
 internal readonly record struct Phrase(string? Text, Tone Tone = Tone.Plain)
 {
     /// <summary>
-    /// The text as a single line without control characters. They could move the cursor or change
-    /// colours, and the text may come from untrusted keys and logs.
+    /// The text as a single line, with control characters escaped. The text may come from untrusted
+    /// keys and logs, and control characters could move the cursor or change colours.
     /// </summary>
     public string Shown => VisibleText.Line(Text ?? "");
 

@@ -9,11 +9,11 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Selects the node for each event. An event runs on the owner of its partition, unless the
-/// function's affinity forbids that, or the owner is busy and the scheduler selects another node. A
-/// run on another node completes the event in its own commit, unless the event was completed
-/// before. If that node is lost, another node runs the event. If the function is still running
-/// after its deadline, the event waits for it.
+/// Selects the node for each event. By default, an event runs on the owner of its partition. It runs on
+/// a remote node if the function's affinity excludes the owner, or if the owner is busy and the
+/// scheduler selects another node. The remote run completes the event in its own commit, unless the
+/// event is already completed. If the remote node is lost, another node runs the event. If the function
+/// is still running after its deadline, the event waits for the function to end.
 /// </summary>
 internal sealed class EventPlacer(
     NodePicker picker,
@@ -40,7 +40,7 @@ internal sealed class EventPlacer(
         var choice = picker.Allowed(function);
         if (!choice.IsAny)
         {
-            // The view has no workers, for example because the node has just started.
+            // No known node may run the function, for example because this node has just started.
             return function.Affinity.IsOpen ? CallPlace.Here : CallPlace.Nowhere(choice.Reason);
         }
 

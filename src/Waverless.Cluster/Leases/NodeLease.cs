@@ -11,8 +11,8 @@ internal sealed class NodeLease(Func<TimeSpan> clock)
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Time without a renewal after which other nodes remove a node. They may have seen the last
-    /// renewal later than it was sent, but never earlier.
+    /// Time without a lease renewal after which the other nodes remove a node. They measure from the
+    /// moment at which they saw the last renewal, so the lease always expires before the removal.
     /// </summary>
     public static readonly TimeSpan LossDelay = TimeSpan.FromSeconds(6);
 

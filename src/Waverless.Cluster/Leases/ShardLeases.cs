@@ -107,7 +107,7 @@ internal sealed class ShardLeases
     }
 
     /// <summary>
-    /// Takes a node out of service. Completes when the node has no shards and other nodes serve them.
+    /// Takes a node out of service. Completes when other nodes serve all of its former shards.
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="ct">Stops the wait. The node continues to leave.</param>
@@ -263,7 +263,7 @@ internal sealed class ShardLeases
         var nodes = Candidates(view).Where(node => !gone.Contains(node.Id)).ToList();
         if (nodes.Count == 0)
         {
-            // The whole cluster is starting, so this node owns all shards until others are ready.
+            // No node is ready, as when the whole cluster starts. This node takes the shards for now.
             nodes = [view.Nodes.First(node => node.Id == _owners.Self).Node];
         }
 
@@ -289,8 +289,8 @@ internal sealed class ShardLeases
             .WithinAsync(StepMax, _parts.Time, _parts.Stopping);
 
     /// <summary>
-    /// Reloads the partitions whose commits are missing in the database, because a standby server
-    /// that lacked them was promoted.
+    /// If the database server has changed, reloads the partitions that have more commits than the
+    /// database. A standby server that was promoted may lack the latest commits.
     /// </summary>
     private async Task CheckServerAsync(RegistryView view)
     {
@@ -358,7 +358,7 @@ internal sealed class ShardLeases
         }
         catch (OperationCanceledException)
         {
-            // The node stops before it was ready.
+            // The node was stopped before it became ready.
         }
     }
 

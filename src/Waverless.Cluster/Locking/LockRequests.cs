@@ -26,8 +26,8 @@ internal sealed class LockRequests(
     private static readonly TimeSpan AnswerAfter = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Time after which a place in a queue is released if the other node has not sent its request
-    /// again.
+    /// Time after which a waiting lock request is removed from its queue if the requesting node has not
+    /// repeated it.
     /// </summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
 
@@ -119,9 +119,7 @@ internal sealed class LockRequests(
     private static bool IsLease(long milliseconds) =>
         milliseconds >= 0 && milliseconds <= (long)TimeSpan.FromHours(24).TotalMilliseconds;
 
-    /// <summary>
-    /// Returns the place in the queue for a request. The first request creates the place.
-    /// </summary>
+    /// <summary>Returns the lock request with the given id. Queues the request if the id is new.</summary>
     private RemoteLockRequest FindOrBegin((ulong, ulong) id, LockRequest request)
     {
         lock (_lock)
@@ -137,7 +135,7 @@ internal sealed class LockRequests(
                 new KvKey(request.Key.ToByteArray())
             );
 
-            // The other node renews the lease. Without a renewal, the lock ends.
+            // The lock is released unless the requesting node renews the lease in time.
             var lease =
                 request.LeaseMs > 0 ? TimeSpan.FromMilliseconds(request.LeaseMs) : LockLeases.Lease;
             var mode = request.IsShared ? LockMode.Read : LockMode.Write;

@@ -74,7 +74,7 @@ internal sealed class MembershipProtocol
     public int HealthScore => _health.Score;
 
     /// <summary>
-    /// Number of claims about new nodes that were ignored because the view was full.
+    /// Number of reports about new nodes that were ignored because the membership view was full.
     /// </summary>
     public long Ignored => _claims.Ignored;
 
@@ -271,8 +271,9 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>
-    /// Raises this node's boot number if a ping was addressed to a higher one. That number belongs to an
-    /// earlier process, which must have ended because this process now uses its address.
+    /// Raises this node's boot number if a ping was addressed to a higher boot number. The higher
+    /// number belongs to an earlier process of this node. That process must have ended, because the
+    /// current process listens on the same address.
     /// </summary>
     private void OutbidIfOver(ulong boot)
     {

@@ -96,7 +96,7 @@ internal sealed class ClusterMoves
     }
 
     /// <summary>
-    /// Starts to follow the map, and waits until the map was read, but at most for
+    /// Starts watching the placement map, and waits for the first read of the map. Waits for at most
     /// <see cref="MoveLimits.CatchUpMax"/>.
     /// </summary>
     public async Task StartAsync()
@@ -185,8 +185,9 @@ internal sealed class ClusterMoves
     }
 
     /// <summary>
-    /// Marks the node as left when it has no shards and has been idle for a while. Until then,
-    /// invocations can still arrive from nodes that were not yet notified of the departure.
+    /// Records that this node has left the cluster, once it has no shards and has been idle for a
+    /// while. The wait is needed because nodes that have not been notified yet can still send
+    /// invocations.
     /// </summary>
     private async Task EndAsync()
     {
@@ -205,8 +206,8 @@ internal sealed class ClusterMoves
         }
         catch (OperationCanceledException)
         {
-            // The node is stopping. A caller that waits for the departure marks the node as left
-            // once the node is down and has no shards.
+            // This node is stopping. If a caller is waiting for this node to leave, that caller records
+            // the departure once this node is down and has no shards.
         }
     }
 }

@@ -59,26 +59,27 @@ internal static class MoveLimits
     public static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Maximum time that a starting node waits for the map. After that, it uses the last map that
-    /// it has stored.
+    /// Maximum time that a starting node waits for the current placement map. After that, the node uses
+    /// the last map that it has stored.
     /// </summary>
     public static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Maximum time after its start for which the coordinator waits for missing node records before
-    /// it moves shards. Running nodes restore their lost records in the metadata themselves.
+    /// Maximum time that a newly started coordinator waits for missing node records before it moves
+    /// shards. Running nodes restore their own records if the metadata has lost them.
     /// </summary>
     public static readonly TimeSpan SettleMax = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Minimum interval at which a node increments the start number in its store and in the
-    /// metadata. The number reveals a data folder that was restored from an older copy.
+    /// Minimum interval at which a node increments <see cref="NodeNotes.Start"/> in its store and in
+    /// the metadata. Comparing the two values detects a data folder that was restored from an older
+    /// copy.
     /// </summary>
     public static readonly TimeSpan CountEvery = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Time that is added to <see cref="CountEvery"/> for each node of the cluster, so that all
-    /// nodes together write about once per second.
+    /// Time that is added to <see cref="CountEvery"/> for each node of the cluster. This limits the
+    /// counter updates of all nodes together to about one per second.
     /// </summary>
     public static readonly TimeSpan CountEveryPerNode = TimeSpan.FromSeconds(1);
 

@@ -16,7 +16,7 @@ internal sealed record MoveParts
     /// <summary>The local engine of the node.</summary>
     public required IStorageEngine Engine { get; init; }
 
-    /// <summary>The same engine, for exports and imports.</summary>
+    /// <summary>The interface of <see cref="Engine"/> that exports and imports partitions.</summary>
     public required IPartitionTransfer Transfer { get; init; }
 
     /// <summary>The data that the node stores about itself.</summary>

@@ -5,8 +5,8 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Placement;
 
 /// <summary>
-/// The owner of each shard. Immutable. Within one history, a newer map has a higher epoch. A
-/// request that is based on an older map is answered with the newer one.
+/// Assigns an owner to each shard. Among maps with the same <see cref="History"/>, a newer map has a
+/// higher epoch. A request that is based on an older map is answered with the newer map. Immutable.
 /// </summary>
 internal sealed class PlacementMap
 {
@@ -14,10 +14,10 @@ internal sealed class PlacementMap
     /// The version of the map. 0 if it was computed from the cluster file and never stored.
     /// </param>
     /// <param name="homes">The owner of each shard.</param>
-    /// <param name="history">The id of the cluster's history. 0 if it is unknown.</param>
+    /// <param name="history">Id of the sequence of maps that this map belongs to. 0 if unknown.</param>
     /// <param name="since">
-    /// The epoch in which each shard got its owner. Default if unknown. The epoch of the map is
-    /// then used.
+    /// The epoch in which each shard got its owner. If omitted, <paramref name="epoch"/> is used for
+    /// all shards.
     /// </param>
     public PlacementMap(
         ulong epoch,
@@ -48,13 +48,19 @@ internal sealed class PlacementMap
 
     public ImmutableArray<NodeId> Homes { get; }
 
-    /// <summary>Id of the cluster's history. 0 if it is unknown.</summary>
+    /// <summary>
+    /// Id of the sequence of maps that this map belongs to. Epochs can be compared only within one
+    /// sequence. 0 if unknown.
+    /// </summary>
     public ulong History { get; }
 
     /// <summary>The epoch in which each shard got its owner.</summary>
     public ImmutableArray<ulong> Since { get; }
 
-    /// <summary>Whether <see cref="Since"/> was given and not derived from the epoch.</summary>
+    /// <summary>
+    /// Whether <see cref="Since"/> was passed to the constructor. If false, it contains the map's epoch
+    /// for every shard.
+    /// </summary>
     private bool HasSince { get; }
 
     /// <summary>
@@ -84,13 +90,12 @@ internal sealed class PlacementMap
         };
     }
 
-    /// <summary>Returns the same placement with another epoch and history.</summary>
+    /// <summary>Returns a copy of this map with another epoch and <see cref="History"/>.</summary>
     public PlacementMap At(ulong epoch, ulong history) =>
         new(epoch, Homes, history, Since) { Coordinator = Coordinator };
 
     /// <summary>
-    /// Returns whether two maps can belong to the same history: the histories are equal, or one of
-    /// them is unknown.
+    /// Returns whether both maps have the same <see cref="History"/>. An unknown id (0) matches any id.
     /// </summary>
     public bool IsOfHistory(PlacementMap other) =>
         History == other.History || History == 0 || other.History == 0;
@@ -114,7 +119,7 @@ internal sealed class PlacementMap
     }
 
     /// <summary>
-    /// Merges two maps of one history that lack each other's changes, for example after the
+    /// Merges two maps with the same <see cref="History"/> that have diverged, for example after the
     /// metadata was restored from a backup. For each shard, the later change is used.
     /// </summary>
     /// <returns>

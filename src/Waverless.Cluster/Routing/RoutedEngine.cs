@@ -308,8 +308,9 @@ internal sealed class RoutedEngine(
     }
 
     /// <summary>
-    /// Returns whether a commit must be sent to the current owner of its partition, which may be
-    /// another node now. A commit whose outcome is unknown needs an id.
+    /// Returns whether a commit must be sent again to the current owner of its partition, which may
+    /// have changed. A commit with an unknown outcome is sent again only if it has a command id and is
+    /// not part of a database transaction.
     /// </summary>
     private static bool MustRepeat(Commit commit, in CommitResult result) =>
         result.Rejection == CommitRejection.Unavailable
@@ -360,8 +361,8 @@ internal sealed class RoutedEngine(
                     ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.WhyClosed(p));
             }
 
-            // After a change of ownership, the events that this commit completes run again. The new owner
-            // would accept the commits of both runs, so this commit must not be forwarded.
+            // When a partition changes its owner, the events that this commit completes run again. Do
+            // not forward this commit, because the new owner would accept the commits of both runs.
             if (commit.Ownership is { } ownership && (ownership.IsOver || !homes.IsLocal(p)))
             {
                 return doubt

@@ -122,7 +122,9 @@ internal sealed class NodeViews
         };
     }
 
-    /// <summary>Returns the selected nodes, or null if the node does not exist.</summary>
+    /// <summary>
+    /// Returns the nodes that <paramref name="wanted"/> selects. Null if it names an unknown node.
+    /// </summary>
     private NodeId[]? NodesOf(string? wanted)
     {
         if (wanted is null or "all")
@@ -242,8 +244,8 @@ internal sealed class NodeViews
     }
 
     /// <summary>
-    /// Returns the nodes that are down and were not asked, if all nodes are selected. Their data is
-    /// missing in the result.
+    /// Returns the nodes that a query for all nodes skips because they are down. Empty if the query
+    /// selects a single node.
     /// </summary>
     private IEnumerable<NodeId> CountedOut(string? wanted) =>
         wanted is null or "all" && _cluster is { } cluster

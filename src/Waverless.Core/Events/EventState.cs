@@ -10,7 +10,8 @@ public enum EventState : byte
     Ready = 1,
 
     /// <summary>
-    /// The event is retried at its due time and holds its ordering key until then.
+    /// The event is retried at its due time. Until then, it blocks later events with the same ordering
+    /// key.
     /// </summary>
     Due = 2,
 

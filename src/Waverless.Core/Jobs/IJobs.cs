@@ -70,8 +70,8 @@ public interface IJobs
 
     /// <summary>
     /// Cancels a job. A job that has not started never runs. If the function is running, its
-    /// <see cref="CancellationToken"/> is cancelled, and the job is not retried. If it succeeds
-    /// nevertheless, so has the job.
+    /// <see cref="CancellationToken"/> is cancelled, and the job is not retried. If the function still
+    /// completes successfully, the job counts as succeeded.
     /// </summary>
     /// <param name="id">Id of the job.</param>
     /// <param name="ct">Cancels the operation.</param>

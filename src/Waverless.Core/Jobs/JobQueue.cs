@@ -10,8 +10,8 @@ using Waverless.Kv.Messages;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Enqueues jobs of host code. If a job has the idempotency key of an earlier one, the result names
-/// the earlier one.
+/// Enqueues jobs on behalf of host code. If an earlier job has the same idempotency key, the result
+/// contains the id of that job.
 /// </summary>
 internal sealed class JobQueue(CommitPipeline commits)
 {

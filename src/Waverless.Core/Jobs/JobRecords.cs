@@ -46,7 +46,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
     }
 
-    /// <summary>Adds the status of a new job.</summary>
+    /// <summary>Adds the status of a new job to a commit.</summary>
     public void Enqueued(
         Commit commit,
         PartitionId home,
@@ -66,7 +66,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             }
         );
 
-    /// <summary>Adds the start of an attempt.</summary>
+    /// <summary>Records in a commit that an attempt of a job has started.</summary>
     public void Started(Commit commit, FunctionLane lane, PendingEvent pending, JobTag tag) =>
         Put(
             commit,
@@ -80,8 +80,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
 
     /// <summary>
-    /// Adds the status of a job that is retried after a failed attempt. If the job's event is parked, the
-    /// job is marked as failed instead.
+    /// Records in a commit that a job will be retried after a failed attempt. If the job's event is
+    /// parked until a user replays or drops it, the job is marked as failed instead.
     /// </summary>
     public void Retrying(
         Commit commit,
@@ -106,7 +106,10 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
                 }
         );
 
-    /// <summary>Adds the final failure of a job, and the job that continues it.</summary>
+    /// <summary>
+    /// Records in a commit that a job has failed permanently, and enqueues its continuation job, if
+    /// any.
+    /// </summary>
     public void Failed(
         Commit commit,
         FunctionLane lane,
@@ -140,7 +143,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
     }
 
-    /// <summary>Adds the cancellation of a running job.</summary>
+    /// <summary>Records in a commit that a running job was cancelled.</summary>
     public void Cancelled(Commit commit, FunctionLane lane, PendingEvent pending, JobTag tag) =>
         Put(
             commit,
@@ -157,8 +160,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
 
     /// <summary>
-    /// Returns the error if the response of a job is too long for the job that continues it. Otherwise
-    /// null.
+    /// Returns an error if a job's response is too large to pass to the continuation job or the calling
+    /// workflow. Otherwise, returns null.
     /// </summary>
     public static InvocationResult? Refuse(
         FunctionAddress function,
@@ -175,8 +178,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             : null;
 
     /// <summary>
-    /// Adds the success of a job, and the job that continues it. For a call made by a workflow, adds the
-    /// reply.
+    /// Records in a commit that a job has succeeded, and enqueues its continuation job, if any. If a
+    /// workflow called the function, adds the reply to that workflow.
     /// </summary>
     public void Succeeded(
         Commit commit,
@@ -218,7 +221,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
     }
 
-    /// <summary>Adds a changed status, and the time at which it expires.</summary>
+    /// <summary>Adds the new status of a job to a commit, as a value that expires.</summary>
     public void Put(Commit commit, JobTag tag, Job job)
     {
         if (tag.Caller is null)
@@ -230,7 +233,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     /// <inheritdoc cref="Put(Commit, JobTag, Job)"/>
     public void Put(Commit commit, string key, Job job)
     {
-        // If a job was cancelled before it started, its status must be kept until its message is due.
+        // A job that was cancelled before it started still has a queued message. Keep the status until
+        // that message is due.
         var isOver = job.HasEnded && job.StartedAt is not null;
         var kept = isOver || job.State == JobState.Failed ? retention : JobLimits.ActiveRetention;
         var wait = (job.DueAt ?? default).ToUnixTimeMilliseconds() - NowMs;
@@ -238,7 +242,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         commit.PutFor(StoreKeyOf(key), JobJson.Write(job), lifetimeMs, KeyArea.System);
     }
 
-    /// <summary>Adds the event of the job that continues another one, and returns its id.</summary>
+    /// <summary>Adds the event of a continuation job to a commit. Returns the id of the new job.</summary>
     private string Continue(
         Commit commit,
         PartitionId from,

@@ -132,8 +132,8 @@ public static class KvStoreBulkExtensions
                 throw new KvWriteException(result);
             }
 
-            // Use the system clock, because a test's clock may stand still while the triggered functions
-            // work off the backlog.
+            // Use the system clock, because a test clock may be stopped while the triggered functions
+            // process the waiting events.
             await Task.Delay(delay, TimeProvider.System, ct);
         }
     }

@@ -67,7 +67,7 @@ public static class KvStoreJsonExtensions
         CancellationToken ct = default
     ) => store.SetJsonAsync(key, value, WebJson.TypeOf<T>(), ct);
 
-    /// <summary>Writes a value that expires as JSON.</summary>
+    /// <summary>Writes a value as JSON. The value expires after a time span.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
     /// <param name="store">Store of the app.</param>
     /// <param name="key">The key.</param>

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Waverless.Kv;
 
-/// <summary>Reads several keys.</summary>
+/// <summary>Helper methods that read several keys in one call.</summary>
 internal static class SnapshotReads
 {
     /// <summary>

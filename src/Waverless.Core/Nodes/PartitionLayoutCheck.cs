@@ -10,7 +10,7 @@ namespace Waverless.Nodes;
 /// </summary>
 /// <param name="local">The node's own store.</param>
 /// <param name="parts">
-/// The dependencies of the node. Their engine is the store of the whole cluster, or
+/// The dependencies of the node. <c>parts.Engine</c> is the store of the whole cluster, or
 /// <paramref name="local"/> on a single node.
 /// </param>
 internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts) : IDataCheck
@@ -36,7 +36,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     {
         if (IsInCluster && !_isStarting && !isTrial)
         {
-            // The node that deploys the version has checked the data of all nodes.
+            // No check is needed here. The node that began the deployment has checked the data of all
+            // nodes.
             return default;
         }
 
@@ -61,8 +62,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Deploys the apps with which the node starts. Versions that are deployed later come from
-    /// users or from the cluster.
+    /// Runs <paramref name="deploy"/>, which deploys the node's initial apps, and then ends the startup
+    /// phase of this check.
     /// </summary>
     public async Task StartAsync(Func<Task> deploy)
     {
@@ -86,7 +87,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
             var current = catalog.Current.Apps.GetValueOrDefault(app)?.Manifest;
             if (!ReferenceEquals(current, next))
             {
-                // Skip the check, because the cluster has replaced this version of the app in the meantime.
+                // The cluster has deployed another version of the app since this node started.
                 continue;
             }
 
@@ -236,8 +237,9 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the patterns of the keys that a version uses. Other keys are not checked: they stay
-    /// in their partition, where a later version finds them if it declares them as before.
+    /// Returns the patterns of the keys that an app version uses. Only these keys are checked. All
+    /// other keys stay in their partitions, and a later version can read them with the original
+    /// partition settings.
     /// </summary>
     private static List<KeyPattern> UsedKeys(AppManifest manifest) =>
         [

@@ -9,8 +9,8 @@ namespace Waverless.Runtime;
 /// Names are case-insensitive, and values are parsed with the invariant culture.
 /// </summary>
 /// <remarks>
-/// A function without a parameter for the value must declare
-/// <see cref="FunctionBuilder.ReadsQuery"/> or <see cref="FunctionBuilder.ReadsHeader"/>.
+/// To read a query parameter or header that is not bound to one of its parameters, a function must
+/// declare <see cref="FunctionBuilder.ReadsQuery"/> or <see cref="FunctionBuilder.ReadsHeader"/>.
 /// </remarks>
 public static class FunctionContextRequestExtensions
 {
@@ -48,8 +48,8 @@ public static class FunctionContextRequestExtensions
         RequestValue.TryRead(context, part, name, QueryValue.TryParse, out value);
 
     /// <summary>
-    /// Returns an enum value of the request. The request can contain the name of the enum member in
-    /// any case, or its number.
+    /// Returns an enum value of the request. The request can contain the name of the enum member
+    /// (case-insensitive) or its number.
     /// </summary>
     /// <typeparam name="T">Type of the enum.</typeparam>
     /// <param name="context">Context of the invocation.</param>

@@ -24,9 +24,9 @@ internal static class Straw2
         Next(key, straws, [], distinctDomains: false);
 
     /// <summary>
-    /// Selects several nodes for a key, best first. Each node is in another failure domain as long
-    /// as there are unused domains. A longer result starts with the same nodes as a shorter one, as
-    /// long as no domain is used twice.
+    /// Selects several nodes for a key, best first. The nodes come from different failure domains until
+    /// all domains are used. Requesting more nodes does not change the first ones, provided that no
+    /// domain is used twice.
     /// </summary>
     /// <param name="key">The key to place.</param>
     /// <param name="straws">The nodes. Their ids must be distinct.</param>
@@ -65,7 +65,7 @@ internal static class Straw2
     public static double Draw(ulong key, uint node, double weight) => Draw(Hash(key, node), weight);
 
     /// <summary>
-    /// Does the same as the other overload, with the result of <see cref="Hash"/>.
+    /// Returns the value of a node, -ln(u) / weight, for a precomputed <see cref="Hash"/>.
     /// </summary>
     public static double Draw(ulong hash, double weight) =>
         weight > 0 && double.IsFinite(weight)
@@ -73,8 +73,8 @@ internal static class Straw2
             : double.PositiveInfinity;
 
     /// <summary>
-    /// Returns true if a node's value is certainly greater than <paramref name="shortest"/>. This
-    /// is ten times faster than <see cref="Draw(ulong, double)"/>, and sufficient for most nodes.
+    /// Returns true if a node's value is certainly greater than <paramref name="shortest"/>. This test
+    /// is ten times faster than <see cref="Draw(ulong, double)"/> and rules out most nodes.
     /// </summary>
     public static bool IsLonger(ulong hash, double weight, double shortest) =>
         FixedLog.NegativeLogAtLeast(hash) > shortest * weight;

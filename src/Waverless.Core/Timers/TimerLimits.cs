@@ -17,7 +17,7 @@ internal static class TimerLimits
     /// </summary>
     public const int CatchUpMax = 1_000;
 
-    /// <summary>Maximum number up to which missed occurrences are counted.</summary>
+    /// <summary>Maximum number of missed occurrences of a timer that are counted.</summary>
     public const int MissedCountMax = 100;
 
     /// <summary>Maximum number of events in a commit that fires timers.</summary>
@@ -30,7 +30,8 @@ internal static class TimerLimits
     public const int PageMax = 4_096;
 
     /// <summary>
-    /// Maximum delay with which a timer with <c>misfire: skip</c> still fires for an occurrence.
+    /// Maximum time that an occurrence may be overdue before a timer with <c>misfire: skip</c> skips
+    /// it.
     /// </summary>
     public static readonly TimeSpan SkipAfter = TimeSpan.FromMinutes(1);
 

@@ -34,14 +34,14 @@ internal sealed record TimerRecord
     public long NextMs { get; init; }
 
     /// <summary>
-    /// The future period whose occurrences have already fired, because the clock was ahead. Null if
-    /// there is none.
+    /// A future period for which the timer has already fired because the clock was ahead. Null if there
+    /// is none.
     /// </summary>
     public FiredAhead? FiredAhead { get; init; }
 
     /// <summary>
-    /// Returns the timer with its next occurrence. Skips occurrences for which the timer has
-    /// already fired.
+    /// Returns a copy of the timer whose next occurrence is <paramref name="nextMs"/>. Skips
+    /// occurrences for which the timer has already fired.
     /// </summary>
     public TimerRecord At(long nextMs) =>
         FiredAhead is { } fired && nextMs >= fired.FromMs

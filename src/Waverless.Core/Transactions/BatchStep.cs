@@ -3,7 +3,7 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// A condition or conditional delete of a batch, whose outcome depends on stored data.
+/// An operation of a batch whose outcome depends on stored data: a condition or a conditional delete.
 /// </summary>
 internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number)
 {

@@ -11,7 +11,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
     public int Conflicts { get; private set; }
 
     /// <summary>
-    /// Exclusive turn of the partition. Null if the invocation has not needed it.
+    /// The invocation's exclusive right to commit to the partition, acquired after too many conflicts.
+    /// Null if the invocation has not needed it.
     /// </summary>
     public Turn? Turn { get; private set; }
 
@@ -19,8 +20,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
     public CallLog? Calls { get; private set; }
 
     /// <summary>
-    /// Returns whether the function must run again. Waits for the exclusive turn of the partition
-    /// if there were too many conflicts.
+    /// Returns whether the function must run again. After too many conflicts, first waits for the
+    /// exclusive right to commit to the partition (<see cref="Turn"/>).
     /// </summary>
     public async ValueTask<bool> PrepareAsync(FunctionOutcome outcome)
     {
@@ -52,8 +53,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             }
             else
             {
-                // This run already holds the exclusive turn, so the conflict came from a writer that ignores
-                // turns. Give that writer time to finish.
+                // This run already blocks the commits of other atomic functions, so the conflict came
+                // from a writer that is not blocked. Give that writer time to finish.
                 await Task.Delay(Pause(), runner.Pauses, bound.Token);
             }
         }

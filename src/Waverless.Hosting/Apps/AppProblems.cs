@@ -10,7 +10,7 @@ internal sealed class AppProblems
 {
     private readonly ConcurrentDictionary<string, string> _reasons = new(StringComparer.Ordinal);
 
-    /// <summary>Apps with their reasons, sorted by name.</summary>
+    /// <summary>The apps that could not be loaded, each with the reason, sorted by name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> All =>
         [.. _reasons.OrderBy(item => item.Key, StringComparer.Ordinal)];
 

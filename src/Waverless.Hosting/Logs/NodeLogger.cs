@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.Hosting.Logs;
 
 /// <summary>
-/// Writes each entry to the host's logging, and then directly to every target that did not receive
-/// the entry from there.
+/// Writes each entry to the host's logger. If that logger does not forward the entry to an
+/// <see cref="ILogTarget"/>, writes the entry to that target directly.
 /// </summary>
 internal sealed class NodeLogger(NodeLoggers loggers, string category, ILogger host) : ILogger
 {

@@ -32,7 +32,8 @@ internal sealed class PackageFolder(
     }
 
     /// <summary>
-    /// Makes a stored version the app's current one and deletes the versions above the limit.
+    /// Makes a stored version the app's current version. Deletes the oldest versions if there are more
+    /// than <see cref="VersionsMax"/>.
     /// </summary>
     /// <param name="package">Version to make current.</param>
     /// <param name="replacedHash">
@@ -109,7 +110,8 @@ internal sealed class PackageFolder(
     }
 
     /// <summary>
-    /// Stops using the uploaded version of an app because the host's own version has changed.
+    /// Deactivates the uploaded version of an app because the version that comes with the host has
+    /// changed.
     /// </summary>
     public void Supersede(AppPackage package)
     {
@@ -118,7 +120,7 @@ internal sealed class PackageFolder(
     }
 
     /// <summary>
-    /// Ends the use of the current uploaded version of an app. All uploaded versions are kept.
+    /// Deactivates the current uploaded version of an app. The files of all uploaded versions are kept.
     /// </summary>
     public void Retire(string app)
     {

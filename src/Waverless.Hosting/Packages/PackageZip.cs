@@ -14,9 +14,8 @@ internal static class PackageZip
     private const int UnixLink = 0xA1FF;
 
     /// <summary>
-    /// The limits of the zip format itself. No other limits are needed here: the node checked
-    /// stored packages when it accepted them, and it checks the packages that the <c>waverless</c>
-    /// tool sends.
+    /// The limits of the zip format itself. Stricter limits are not needed here, because a node checks
+    /// each package when it is uploaded, including packages from the <c>waverless</c> tool.
     /// </summary>
     public static readonly PackageLimits Limits = new()
     {

@@ -56,7 +56,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// </summary>
     public Action? Waking { get; init; }
 
-    /// <summary>Time for which a lookout thread spins while it waits for expected work.</summary>
+    /// <summary>
+    /// Maximum time that a thread spins after it was woken for work that is expected soon.
+    /// </summary>
     public TimeSpan LookoutTime { get; init; } = DefaultLookout;
 
     public int Slots => permits;
@@ -64,8 +66,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     public int ThreadsMax => threadsMax;
 
     /// <summary>
-    /// Number of threads that are computing, without lookouts. Read without a lock, so the value
-    /// can be slightly outdated.
+    /// Number of threads that are running work. Threads that spin for expected work are not counted.
+    /// Read without a lock, so the value can be slightly outdated.
     /// </summary>
     public int Active => Math.Max(0, Volatile.Read(ref _active) - Volatile.Read(ref _lookouts));
 
@@ -267,8 +269,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
             }
         }
 
-        // Also reached if there is new work but no thread for it. The permit then goes to a
-        // yielding thread.
+        // Give the permit to a thread that has yielded. This also happens if new work is next but no
+        // thread is available to run it.
         if (TryTakeYielding(out var yielding))
         {
             _active++;
@@ -392,7 +394,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         } while (Park(parking));
     }
 
-    /// <summary>Spins until there is work or the lookout time has passed.</summary>
+    /// <summary>Spins until there is work or <see cref="LookoutTime"/> has elapsed.</summary>
     private void LookOut(ThreadParker parking)
     {
         var began = Stopwatch.GetTimestamp();

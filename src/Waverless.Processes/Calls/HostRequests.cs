@@ -9,7 +9,8 @@ using Waverless.Processes.Wire;
 namespace Waverless.Processes.Calls;
 
 /// <summary>
-/// Executes the requests of a function on its invocation's host and creates the replies.
+/// Executes a function's requests through the <see cref="IInvocationHost"/> of its invocation, and
+/// creates the replies.
 /// </summary>
 internal static class HostRequests
 {

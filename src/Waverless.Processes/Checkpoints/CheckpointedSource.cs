@@ -12,7 +12,8 @@ namespace Waverless.Processes.Checkpoints;
 /// Thread-safe.
 /// </summary>
 /// <param name="plan">
-/// Command for a normal start. Its variables contain the path of the restore file.
+/// Command for a normal start. Its environment variables contain the path of the
+/// <see cref="RestoreFile"/>.
 /// </param>
 /// <param name="learned">
 /// Provides files that make normal starts faster. Null if the app does not support them.
@@ -34,8 +35,8 @@ internal sealed class CheckpointedSource(
     ProcessMetrics metrics
 ) : IInstanceSource
 {
-    // Only one restored process at a time can wait for the restore file, which contains the node's
-    // address.
+    // Restored processes read the node's address from one shared file, so only one process is restored
+    // at a time.
     private readonly SemaphoreSlim _turn = new(1);
     private volatile State _state = plan.Variables.ContainsKey(RestoreFile.Variable)
         ? State.Untried
@@ -59,8 +60,8 @@ internal sealed class CheckpointedSource(
 
         var mayBeSaved = await MayBeSavedAsync();
         var anew = mayBeSaved ? checkpointer.Starting(plan, folder.Image) : plan;
-        // A process that will be checkpointed starts without the prepared start files, because those files
-        // can change after the checkpoint.
+        // A process that may be checkpointed does not use the files that speed up normal starts,
+        // because those files can change after the checkpoint.
         var instance =
             learned is null || mayBeSaved
                 ? await starter.StartAsync(anew, ct)
@@ -80,7 +81,7 @@ internal sealed class CheckpointedSource(
 
     public async Task<ProcessInstance> LearnAsync(ProcessInstance idle, CancellationToken ct)
     {
-        // Kill the process on cancellation, because no other code can end it during this method.
+        // Kill the process on cancellation, because no other code can stop it while this method runs.
         await using var ending = ct.UnsafeRegister(left => ((ProcessInstance)left!).Kill(), idle);
         await _turn.WaitAsync(ct);
         try
@@ -204,7 +205,7 @@ internal sealed class CheckpointedSource(
     }
 
     /// <summary>
-    /// Creates the checkpoint. Returns false if that fails and the process can still be used.
+    /// Creates the checkpoint. Returns false if the attempt failed but left the process usable.
     /// </summary>
     private async Task<bool> TrySaveAsync(GuardedProcess process, int session, CancellationToken ct)
     {

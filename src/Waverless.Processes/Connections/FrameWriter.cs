@@ -22,7 +22,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     // Number of callers that are about to resume and may write.
     private int _expected;
 
-    /// <summary>Number of bytes that wait until the current send has ended.</summary>
+    /// <summary>Number of queued bytes that have not been passed to the socket yet.</summary>
     public int WaitingBytes
     {
         get
@@ -51,7 +51,9 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
         return Write(header, frame, length, isOneOfMany);
     }
 
-    /// <summary>Queues a message that has its own header and the given length.</summary>
+    /// <summary>
+    /// Queues a frame that consists of the given header and a body of <paramref name="length"/> bytes.
+    /// </summary>
     public bool Write(ReadOnlySpan<byte> header, IMessage body, int length, bool isOneOfMany)
     {
         if (length > limits.FrameBytesMax)
@@ -99,8 +101,8 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     }
 
     /// <summary>
-    /// Announces a caller that is about to resume and is likely to write. Sending waits for the
-    /// caller. Must be followed by a call of <see cref="Came"/>.
+    /// Registers a task that is about to resume and will probably write a frame. Frames that are sent
+    /// in batches wait for that task. Each call must be followed by a call to <see cref="Came"/>.
     /// </summary>
     public void Expect() => Interlocked.Increment(ref _expected);
 

@@ -47,7 +47,8 @@ internal sealed class ExchangeRun : IDisposable
         }
         finally
         {
-            // The host must not be used after this method has returned.
+            // The function's requests must not use the invocation's IInvocationHost after this method
+            // returns.
             await running.Requests.CloseAsync();
             connection.End(running);
         }
@@ -61,9 +62,9 @@ internal sealed class ExchangeRun : IDisposable
     }
 
     /// <summary>
-    /// Called when the response starts. The function's timeout applies only until then. A streamed
-    /// response may continue as long as the app version is in service, and for at most one more
-    /// timeout after that.
+    /// Called when the response starts. The function's timeout no longer applies to the response from
+    /// then on. A streamed response may continue while the app version is in service. Once the version
+    /// is retired, the response must end within the function's timeout.
     /// </summary>
     private void Answering()
     {

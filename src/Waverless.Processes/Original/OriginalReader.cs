@@ -7,9 +7,9 @@ using Waverless.Processes.Original.Wire;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// Reads the frames of the original library from a socket. A frame consists of the length of its
-/// body, its type, its task id and the body. The first frame consists only of length and body. Not
-/// thread-safe.
+/// Reads frames from a process that uses the original Waverless library. A frame consists of the body
+/// length, the frame type, the task id and the body. The first frame has only the length and the body.
+/// Not thread-safe.
 /// </summary>
 internal sealed class OriginalReader(Socket socket) : IDisposable
 {

@@ -38,7 +38,9 @@ internal sealed class GuardedProcess : IDisposable
         Exited = WaitAsync();
     }
 
-    /// <summary>Completes with the exit code after all output has been passed on.</summary>
+    /// <summary>
+    /// Completes with the exit code after the process has exited and its output has been read.
+    /// </summary>
     public Task<int> Exited { get; }
 
     /// <summary>
@@ -73,8 +75,8 @@ internal sealed class GuardedProcess : IDisposable
         Action<string, bool> line
     )
     {
-        // The guard script has its own session, too. A signal to all processes of the node's group
-        // would otherwise end the guard but not the process.
+        // Run the guard script in its own session, like the program. Otherwise, a signal to the node's
+        // process group would end the script and leave the program running.
         var session = NewSession.Command;
         var start = new ProcessStartInfo(session[0], session.Skip(1))
         {
@@ -101,7 +103,7 @@ internal sealed class GuardedProcess : IDisposable
         }
         catch (Win32Exception) when (group is not null)
         {
-            // The process was not started, so the group is empty.
+            // The process was not started, so its control group is empty.
             ControlGroup.TryRemove(group.Path);
             throw;
         }

@@ -17,8 +17,9 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     private const int BytesMax = 8 * 1024 * 1024;
 
     /// <summary>
-    /// Time without an answer after which the outcome is determined on another connection. The
-    /// first connection is not closed, because that could cancel a commit that waits for a standby.
+    /// Time without a response from the database after which a second connection checks whether the
+    /// write succeeded. The first connection stays open, because closing it could cancel a commit that
+    /// waits for a standby server.
     /// </summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
@@ -43,7 +44,9 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
         return WriteFirstAsync(entry);
     }
 
-    /// <summary>Determines whether an entry of a function's transaction is stored.</summary>
+    /// <summary>
+    /// Determines whether an entry that was written in a function's own database transaction is stored.
+    /// </summary>
     public Task<LogOutcome> FindAsync(LogEntry entry) => resolver.ResolveAsync(entry);
 
     private async ValueTask<LogOutcome> WriteFirstAsync(LogEntry entry)
@@ -70,7 +73,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
         }
         catch (Exception e) when (PostgresConnections.IsFailure(e))
         {
-            // The resolver determines whether the entry is stored.
+            // The entry may have been stored despite the error. ResolveAsync checks that.
             entry.MayBeStored = true;
         }
 
@@ -83,7 +86,10 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
         return await entry.AppendAsync(connection).ConfigureAwait(false);
     }
 
-    /// <summary>Frees a connection, or uses it for the waiting entries.</summary>
+    /// <summary>
+    /// Called after a write. Starts writing the waiting entries, or frees the connection slot if none
+    /// are waiting.
+    /// </summary>
     private void Continue()
     {
         lock (_gate)

@@ -50,7 +50,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         return quota is { } allowed ? Compare(state.Usage.Value, allowed) : null;
     }
 
-    /// <summary>Adds the change of an accepted commit to the stored usage.</summary>
+    /// <summary>Updates the partition's stored usage (keys and bytes) for an accepted commit.</summary>
     public void Apply(PartitionState state, RecordBatch batch)
     {
         if (state.Usage is not { } usage || _change == default)

@@ -13,13 +13,18 @@ internal sealed record BackupManifest
     /// <summary>Format version of the store in the backup.</summary>
     public required uint StoreFormat { get; init; }
 
-    /// <summary>Incarnation of the data that was copied.</summary>
+    /// <summary>
+    /// Incarnation number of the backed-up store. It increases with each store that a node creates or
+    /// restores.
+    /// </summary>
     public required uint Incarnation { get; init; }
 
     /// <summary>Time at which the backed-up state was captured.</summary>
     public required DateTimeOffset CreatedUtc { get; init; }
 
-    /// <summary>Parts of the backup: the store, and folders that belong next to it.</summary>
+    /// <summary>
+    /// Names of the parts of the backup: the store, and the other folders that were backed up with it.
+    /// </summary>
     public required IReadOnlyList<string> Parts { get; init; }
 
     /// <summary>Partitions in the backup, with their newest revisions.</summary>

@@ -69,7 +69,8 @@ internal sealed class HistoryCheck(
     }
 
     /// <summary>
-    /// Compares the log with its floor and the stored values, after all records have been read.
+    /// Checks that the change log starts at the expected revision and matches the stored values. Called
+    /// after all records have been read.
     /// </summary>
     public void End()
     {

@@ -38,7 +38,7 @@ internal sealed class RecordBatch
         }
     }
 
-    /// <summary>Returns an encoded batch with the records of several ones, in order.</summary>
+    /// <summary>Combines encoded batches into one batch, keeping the order of their records.</summary>
     public static ReadOnlyMemory<byte> Join(IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         if (batches.Count == 1)

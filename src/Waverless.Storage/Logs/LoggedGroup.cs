@@ -11,7 +11,7 @@ namespace Waverless.Storage.Logs;
 /// <param name="state">State of the partition after the group.</param>
 internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, PartitionState state)
 {
-    /// <summary>The commits, with their decisions.</summary>
+    /// <summary>The commits, each with the decision whether it was applied or rejected.</summary>
     public List<PendingCommit> Commits => commits;
 
     /// <summary>Revision of the partition before the group.</summary>
@@ -23,7 +23,9 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     /// <summary>Store time of the last commit, in Unix milliseconds.</summary>
     public long StoreTimeMs { get; } = state.StoreTimeMs;
 
-    /// <summary>Counts of the partition after the group.</summary>
+    /// <summary>
+    /// Numbers of timers, delayed messages and idempotency keys in the partition after the group.
+    /// </summary>
     public DeferredCounts Deferred { get; } = state.Deferred;
 
     /// <summary>Encoded records of the group. Empty if the commits change nothing.</summary>
@@ -35,13 +37,13 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     public SharedView? Before { get; set; }
 
     /// <summary>
-    /// Whether the events of the group were announced before the log has confirmed the group.
+    /// Whether the group's events were released to run before the log confirmed the group.
     /// </summary>
     public bool IsAnnounced { get; set; }
 
     /// <summary>
-    /// Whether the events of the group can be announced before the log has confirmed it. This is
-    /// the case if they are ready to run in this partition.
+    /// Whether the group's events may start before the log has confirmed the group. True if all events
+    /// are ready to run in this partition.
     /// </summary>
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 

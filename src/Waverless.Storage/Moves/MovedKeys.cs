@@ -14,7 +14,8 @@ internal static class MovedKeys
     public const int NumberBytes = sizeof(uint);
 
     /// <summary>
-    /// Returns whether a key without a number can belong to a partition, and not to the node.
+    /// Returns whether a key, given without its partition number, can be partition data rather than
+    /// node data.
     /// </summary>
     public static bool IsOfPartition(ReadOnlySpan<byte> rest) =>
         rest.Length > 0 && rest[0] is > (byte)KeySpace.Meta and <= (byte)KeySpace.Deferred;

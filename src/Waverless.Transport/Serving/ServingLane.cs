@@ -12,7 +12,9 @@ internal sealed class ServingLane : IFrameSink
 {
     private const int KeptMax = 256;
 
-    /// <summary>Number of running requests below which a reply is written immediately.</summary>
+    /// <summary>
+    /// A reply is written immediately if fewer than this many other requests are running.
+    /// </summary>
     private const int AloneMax = 1;
 
     private readonly Lock _gate = new();

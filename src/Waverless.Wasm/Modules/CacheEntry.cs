@@ -6,10 +6,10 @@ using Waverless.Wasm.Engine;
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Format of a cached module. The header contains a magic number, the length of the data after the
-/// header, the engine's fingerprint, the SHA-256 hash of the WebAssembly module, the SHA-256 hash
-/// of everything that follows, and the length of the shape. The data is the module's shape followed
-/// by its machine code.
+/// Format of a cached module. The data is the module's shape (its imports and exports), followed by its
+/// machine code. The header before the data contains a magic number, the length of the data, the
+/// engine's fingerprint, the SHA-256 hash of the WebAssembly module, the SHA-256 hash of everything
+/// that follows, and the length of the shape.
 /// </summary>
 internal static class CacheEntry
 {

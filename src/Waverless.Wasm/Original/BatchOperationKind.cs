@@ -9,7 +9,7 @@ internal enum BatchOperationKind
     Delete = 4,
 
     /// <summary>
-    /// Releases a lock. In the guest's array, this is a lock operation with a lock id.
+    /// Releases a lock. The guest encodes this operation as a lock operation that contains a lock id.
     /// </summary>
     Unlock = 5,
 }

@@ -10,7 +10,8 @@ namespace Waverless.AspNetCore.Management;
 internal sealed class FailedKeyThrottle(TimeProvider time)
 {
     /// <summary>
-    /// Number of wrong keys per address and minute after which all keys are rejected.
+    /// Maximum number of wrong API keys from one address per minute. Once the limit is reached, all
+    /// keys from that address are rejected until the minute ends.
     /// </summary>
     public const int PerMinuteMax = 10;
 
@@ -26,8 +27,9 @@ internal sealed class FailedKeyThrottle(TimeProvider time)
     private long _minute;
 
     /// <summary>
-    /// Finds the caller that a key belongs to, unless its address has sent too many wrong keys.
-    /// Concurrent requests are checked one at a time, so they cannot exceed the limit.
+    /// Finds the caller that an API key belongs to, unless too many wrong keys came from
+    /// <paramref name="address"/>. Concurrent requests are checked one at a time, so they cannot exceed
+    /// the limit.
     /// </summary>
     /// <returns>False if the key was not checked because the address is blocked.</returns>
     public bool TryFind(IPAddress? address, string key, ApiKeys keys, out Caller? caller)

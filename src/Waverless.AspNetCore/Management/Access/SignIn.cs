@@ -14,7 +14,7 @@ internal sealed class SignIn
 {
     private readonly (ManagementRole Role, string Policy)[] _policies;
 
-    /// <summary>Creates the sign-in for a set of authorization policies.</summary>
+    /// <summary>Creates an instance that applies the given authorization policies.</summary>
     /// <param name="services">The host's services.</param>
     /// <param name="policies">
     /// The authorization policies, each with the role that it grants.
@@ -30,16 +30,17 @@ internal sealed class SignIn
     }
 
     /// <summary>
-    /// Route metadata that stops the authorization middleware from refusing requests.
+    /// Endpoint metadata for routes that accept API keys. It makes the authorization middleware skip
+    /// those routes.
     /// </summary>
     public static IAllowAnonymous TakesKeys { get; } = new KeyTaker();
 
-    /// <summary>Returns the sign-in with the policies of the management API.</summary>
+    /// <summary>Creates an instance that applies the policies of the management API.</summary>
     public static SignIn ForManagement(IServiceProvider services, WaverlessHttpOptions options) =>
         new(services, options.ManagementPolicies.Select(item => (item.Key, item.Value)));
 
     /// <summary>
-    /// Returns the sign-in with the policies of the management API and of the metrics.
+    /// Creates an instance that applies the metrics policy and the policies of the management API.
     /// </summary>
     public static SignIn ForMetrics(IServiceProvider services, WaverlessHttpOptions options)
     {

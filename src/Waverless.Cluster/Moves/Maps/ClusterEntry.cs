@@ -13,7 +13,7 @@ namespace Waverless.Cluster.Moves;
 /// <param name="notes">The data that the node stores about itself.</param>
 /// <param name="self">This node.</param>
 /// <param name="file">
-/// The nodes of the cluster file. The node with the metadata writes their records.
+/// The nodes listed in the cluster file. The coordinator adds their records to the metadata.
 /// </param>
 /// <param name="settings">The host's settings for lost data.</param>
 /// <param name="logger">The logger.</param>
@@ -37,8 +37,8 @@ internal sealed class ClusterEntry(
     public bool IsEntered => _entry is not null;
 
     /// <summary>
-    /// Returns whether the node was registered in the metadata before, but with a store that does
-    /// not exist any more.
+    /// Returns whether this node has lost an earlier store: its current store is unused, but the
+    /// metadata shows that the node has registered before.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> HasGreetedAsync(CancellationToken ct) =>
@@ -56,7 +56,9 @@ internal sealed class ClusterEntry(
         }
     }
 
-    /// <summary>Puts the node into service. Does nothing if data is missing.</summary>
+    /// <summary>
+    /// Puts this node into service, unless its store lacks data that the cluster expects it to have.
+    /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">
     /// Whether the node was in service before, even if its store has no record of it.

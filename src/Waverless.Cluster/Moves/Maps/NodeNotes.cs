@@ -38,7 +38,7 @@ internal sealed class NodeNotes(IPartitionTransfer transfer, IStorageEngine engi
     /// </summary>
     public uint? RestoredFrom => _note.RestoredFrom == 0 ? null : _note.RestoredFrom;
 
-    /// <summary>Reads the data. The store must be open.</summary>
+    /// <summary>Loads the data that this node has stored about itself. The store must be open.</summary>
     /// <exception cref="StorageException">The store has failed.</exception>
     public void Load()
     {
@@ -61,7 +61,10 @@ internal sealed class NodeNotes(IPartitionTransfer transfer, IStorageEngine engi
         }
     }
 
-    /// <summary>Stores a map, unless a newer map of the same history is stored.</summary>
+    /// <summary>
+    /// Stores a placement map, unless the stored map is at least as new and has a matching
+    /// <see cref="PlacementMap.History"/>.
+    /// </summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
     public void Keep(PlacementMap map)
     {
@@ -85,7 +88,7 @@ internal sealed class NodeNotes(IPartitionTransfer transfer, IStorageEngine engi
     }
 
     /// <summary>
-    /// Records that the node uses this store. Called at the start, before any data is served.
+    /// Records that the node uses this store. Called when the node starts, before it serves any data.
     /// </summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
     public void Begin(ulong start)

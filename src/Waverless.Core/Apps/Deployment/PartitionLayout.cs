@@ -15,7 +15,7 @@ internal sealed class PartitionLayout
 
     /// <param name="count">Number of partitions.</param>
     /// <param name="rules">
-    /// Patterns that select a partition, with the index of the placeholder.
+    /// Rules that each name a key pattern and the placeholder whose value selects the partition.
     /// </param>
     public PartitionLayout(int count, IEnumerable<PartitionRule> rules)
     {
@@ -49,14 +49,15 @@ internal sealed class PartitionLayout
     /// </summary>
     public IEnumerable<int> PartitionsMovedFrom(PartitionLayout before)
     {
-        // Additional rules only move keys that had no rule. These keys are in partition 0.
+        // If rules were only added, the only keys that move are those that matched no rule before. All
+        // of those keys are in partition 0.
         var onlyAdds = Count == before.Count && !before.Rules.Except(Rules).Any();
         return Enumerable.Range(0, onlyAdds ? 1 : before.Count);
     }
 
     /// <summary>
-    /// Returns the prefixes of all used keys whose partition has changed. No returned prefix begins
-    /// with another one.
+    /// Returns prefixes that cover all keys that the app uses and whose partition has changed. The
+    /// prefixes do not overlap.
     /// </summary>
     /// <param name="before">The earlier layout.</param>
     /// <param name="used">Patterns of the keys that the app uses.</param>

@@ -15,8 +15,8 @@ public sealed record FunctionManifest
     public int Line { get; init; }
 
     /// <summary>
-    /// Earlier names of the function. It takes over the events, timers, dead letters and jobs that
-    /// were created for these names. Default: none.
+    /// Earlier names of the function. The function takes over the events, timers, dead letters and jobs
+    /// that were created for these names. Default: none.
     /// </summary>
     public ImmutableArray<string> FormerNames { get; init; } = [];
 
@@ -27,7 +27,7 @@ public sealed record FunctionManifest
     public bool Rpc { get; init; }
 
     /// <summary>
-    /// Whether the function is a message queue. If true, messages sent to its address start it.
+    /// Whether the function is a message queue: messages sent to its address start the function.
     /// </summary>
     public bool Messages { get; init; }
 

@@ -92,8 +92,8 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                     [
                         .. prefix.Written,
                         .. limit.Value.AsSpan(0, limit.Value.Length - 1),
-                        // Index entries equal to the limit sort after the key that ends in End, and
-                        // before the key that ends in End + 1.
+                        // The last byte places the bound: End sorts before all index entries that equal
+                        // the limit, and End + 1 sorts after them.
                         isAfter ? (byte)(IndexValue.End + 1) : IndexValue.End,
                     ]
             );

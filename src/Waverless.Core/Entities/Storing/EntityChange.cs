@@ -11,7 +11,7 @@ namespace Waverless.Entities.Storing;
 internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     where T : class, IEntity<T>
 {
-    // Batch of an earlier change, whose buffers are large enough for most entities.
+    // A batch kept for reuse from an earlier change. Its buffers are large enough for most entities.
     private static KvBatch? _spare;
 
     private readonly KvBatch _batch = Interlocked.Exchange(ref _spare, null) ?? new KvBatch();
@@ -94,7 +94,10 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         return result;
     }
 
-    /// <summary>Returns the keys of the new index entries.</summary>
+    /// <summary>
+    /// Adds the changes of the entity and of its index entries to the batch. Returns the keys of the
+    /// new index entries.
+    /// </summary>
     private KvKey[] Write(StoredEntity old, T? value)
     {
         var indexKeys = value is null ? [] : T.Entity.IndexKeysOf(value, key);

@@ -12,9 +12,9 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     // Events whose end was reported before their creation. Always empty on a single node.
     private readonly HashSet<EventId> _endedEarly = [];
 
-    // Events that have been counted as ended. After its partition has moved, an event can run again
-    // and be reported a second time, but must be counted only once. When the newer set is full, it
-    // replaces the older one.
+    // Ids of events that were already counted as ended. An event can run again after its partition has
+    // moved, but must be counted only once. To limit memory use, _ended replaces _endedBefore when it
+    // is full, and a new _ended begins.
     private HashSet<EventId> _ended = [];
     private HashSet<EventId> _endedBefore = [];
     private readonly TaskCompletionSource _answered = new(
@@ -88,8 +88,8 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     }
 
     /// <summary>
-    /// Records that the call itself has ended. Report all events that the call created directly before
-    /// calling this method.
+    /// Records that the call that started the cascade has ended. The events that this call created must
+    /// be reported first.
     /// </summary>
     public void RootEnded(bool failed)
     {

@@ -39,8 +39,8 @@ internal sealed class CompletionBuffer(
     public int Count => Volatile.Read(ref _waiting).Count + Volatile.Read(ref _cursorCount);
 
     /// <summary>
-    /// Adds the position of a lane's first remaining ready record to the next commit. Later reads
-    /// start there and skip the deleted records.
+    /// Makes the next commit store the read cursor of a lane. The cursor points to the first event that
+    /// is ready to run, so later reads skip the deleted records before that event.
     /// </summary>
     public void AddCursor(FunctionLane lane)
     {

@@ -12,7 +12,7 @@ internal sealed class HistoryPageBuilder(int limit)
     private readonly List<(long EndedMicros, HistoryId Id, byte[] Record)> _found = [];
 
     /// <summary>
-    /// End time in Unix microseconds before which an entry cannot be on the page.
+    /// Cutoff time in Unix microseconds. Invocations that ended earlier are too old for the page.
     /// </summary>
     public long OldestMicros { get; private set; } = long.MinValue;
 

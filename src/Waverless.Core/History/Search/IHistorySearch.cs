@@ -4,8 +4,8 @@ namespace Waverless.History;
 internal interface IHistorySearch
 {
     /// <summary>
-    /// Returns whether a group of records may contain results. The result can change during the
-    /// search.
+    /// Returns whether a group of records may contain matches. The return value for a group can change
+    /// as the search proceeds.
     /// </summary>
     bool MayBeIn(HistoryRange range);
 

@@ -25,7 +25,7 @@ internal readonly struct QualifiedScan
 
         _prefix = asked.From.Span[..(app.Length + 2)].ToArray();
 
-        // If the end of the range is not a key of the other app, scan to its last key.
+        // If the end of the range lacks the other app's prefix, scan to the last key of that app.
         var to = asked.To.Span.StartsWith(_prefix) ? asked.To.Utf8[_prefix.Length..] : default;
         var key = new KvKey(asked.From.Utf8[_prefix.Length..]);
         Partition = commits.PartitionOf(Encoding.ASCII.GetString(app), from);

@@ -40,7 +40,7 @@ internal sealed class RunStatistics
     {
         if (end.At >= Volatile.Read(ref _stepEnds) && _lock.TryEnter())
         {
-            // Invocations that end during this call are counted in either the old or the new step.
+            // Invocations that end concurrently are counted in either the old or the new time step.
             try
             {
                 CloseIfOver();
@@ -59,8 +59,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Closes the current step if its time has passed. Must be called regularly, because the CPU
-    /// and memory usage of an idle node would otherwise be missing in the cluster's statistics.
+    /// Closes the current time step if it has elapsed. Must be called regularly. Otherwise, the
+    /// cluster's statistics would lack the CPU and memory usage of an idle node.
     /// </summary>
     public void Look()
     {

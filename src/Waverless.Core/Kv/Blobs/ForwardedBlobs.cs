@@ -8,8 +8,8 @@ namespace Waverless.Kv;
 internal readonly record struct ForwardedBlobs(KvKey? Named, bool Doomed)
 {
     /// <summary>
-    /// Examines a commit of another node before it is applied. Renews the leases of the blobs that
-    /// the commit writes, and tracks their keys.
+    /// Examines a commit from another node before it is applied. Renews the leases of the blobs that
+    /// the commit writes, and records which keys those blobs are written for.
     /// </summary>
     /// <param name="partition">Partition that the commit changes.</param>
     /// <param name="commit">The commit.</param>

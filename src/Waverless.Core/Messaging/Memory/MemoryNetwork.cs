@@ -32,8 +32,8 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     public LinkFaults Faults { get; set; } = LinkFaults.None;
 
     /// <summary>
-    /// Called for each message before the network decides whether it is lost. The lock is held
-    /// during the call.
+    /// Called for each message before the network decides whether to drop it. <see cref="Gate"/> is
+    /// held during the call.
     /// </summary>
     public Action<MemoryPacket>? Sent { get; set; }
 
@@ -191,7 +191,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
         return true;
     }
 
-    /// <summary>Called when a transport was closed.</summary>
+    /// <summary>Notifies all listening transports that <paramref name="peer"/> was closed.</summary>
     public void ForgetPeer(MemoryTransport peer)
     {
         foreach (var transport in _listening.Values)

@@ -52,8 +52,8 @@ internal sealed class MemoryStreams(MemoryNetwork network, MemoryTransportOption
     }
 
     /// <summary>
-    /// Ends all streams because the node stops. The other nodes are notified, or their streams time
-    /// out.
+    /// Ends all streams because this node stops. If <paramref name="silently"/> is true, the other
+    /// nodes are not notified, and their streams time out.
     /// </summary>
     public void Close(bool silently)
     {

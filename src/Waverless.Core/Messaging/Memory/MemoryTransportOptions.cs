@@ -33,6 +33,6 @@ internal sealed record MemoryTransportOptions
     /// <summary>Timeout for opening a stream.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Time after which a stream fails if its bytes do not arrive.</summary>
+    /// <summary>Time after which a stream fails if the bytes sent on it are not delivered.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(10);
 }

@@ -21,7 +21,8 @@ internal sealed class ServedRequest(MemoryTransport at, PendingRequest request) 
     }
 
     /// <summary>
-    /// Cancels the handler on the node's own scheduler, so that nothing runs on a crashed node.
+    /// Cancels the request's handler. The cancellation runs on the scheduler of the receiving node, so
+    /// it does not run if that node has crashed.
     /// </summary>
     public void Cancel()
     {

@@ -29,7 +29,8 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     public ulong App => app;
 
     /// <summary>
-    /// Whether the table has removed this object. Values that are recorded here are then lost.
+    /// Whether this profile was removed from the <see cref="FunctionStatisticsTable"/>. Values recorded
+    /// after the removal are lost.
     /// </summary>
     public bool IsForgotten { get; set; }
 
@@ -65,7 +66,8 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
         Edge(target, targetApp)?.Delay.Record(afterMicros);
 
     /// <summary>
-    /// Returns the edge to another function, or null if there are too many edges.
+    /// Returns the statistics on how this function triggers another function, and creates them if
+    /// needed. Null if <see cref="EdgesMax"/> other functions are already tracked.
     /// </summary>
     public Edge? Edge(ulong target, ulong targetApp)
     {

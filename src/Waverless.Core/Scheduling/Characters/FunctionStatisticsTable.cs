@@ -14,12 +14,13 @@ namespace Waverless.Scheduling.Characters;
 internal sealed class FunctionStatisticsTable(TimeProvider time)
 {
     /// <summary>
-    /// Minimum probability at which an app counts as the next one in a call chain.
+    /// Minimum fraction of a function's runs that must trigger another app for that app to be predicted
+    /// as the next to run.
     /// </summary>
     public const double LikelyShare = 0.5;
 
     /// <summary>
-    /// Minimum number of runs of a function before its calls to other apps are evaluated.
+    /// Minimum number of runs of a function before the apps that it triggers are predicted.
     /// </summary>
     private const float RunsMin = 3;
 
@@ -141,13 +142,15 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         }
     }
 
-    /// <summary>Writes values that were not sent to other nodes yet, as many as fit.</summary>
+    /// <summary>
+    /// Writes the statistics that were not yet sent to other nodes, until the buffer is full.
+    /// </summary>
     /// <returns>The number of bytes written.</returns>
     public int Tell(Span<byte> room) => _news.Write(this, room);
 
     /// <summary>
-    /// Merges the values of another node. Returns false and merges nothing if the bytes are
-    /// invalid.
+    /// Merges the statistics received from another node. Returns false and merges nothing if the bytes
+    /// are invalid.
     /// </summary>
     public bool Hear(ReadOnlySpan<byte> told) =>
         FunctionStatisticsCodec.TryRead(told, null) && FunctionStatisticsCodec.TryRead(told, this);

@@ -23,8 +23,8 @@ internal enum Measure : byte
     Written = 4,
 
     /// <summary>
-    /// Number of reads and commits. Each one is a round trip if the function does not run on the
-    /// owner.
+    /// Number of reads and commits. Each one is a network round trip unless the function runs on the
+    /// node that owns the partition.
     /// </summary>
     RoundTrips = 5,
 

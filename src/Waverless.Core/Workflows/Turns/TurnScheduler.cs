@@ -36,11 +36,13 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     public override SynchronizationContext CreateCopy() => this;
 
-    /// <summary>Runs code, and everything that it starts, until all branches are waiting.</summary>
+    /// <summary>
+    /// Runs workflow code and its continuations until all of them have completed or are waiting.
+    /// </summary>
     public void Run(Action code)
     {
-        // Code that uses ConfigureAwait(false) continues on this thread only if the default scheduler is
-        // current. Otherwise it would continue on the thread pool.
+        // Make the default scheduler current, so that code that uses ConfigureAwait(false) continues on
+        // this thread instead of on the thread pool.
         var running = new Task(() => RunHere(code));
         running.RunSynchronously(TaskScheduler.Default);
         if (running.Exception is { InnerException: { } failure })

@@ -9,8 +9,8 @@ using Waverless.Views;
 namespace Waverless.Hosting.Views;
 
 /// <summary>
-/// Reads and changes the dead letters of all nodes for the management API. If a node does not
-/// respond, the result has the dead letters of the other nodes and names the silent node.
+/// Reads and changes the dead letters of all nodes for the management API. If a node does not respond,
+/// the result names that node and contains the dead letters of the others.
 /// </summary>
 internal sealed class DeadLetterAnswers(Node node, NodeViews views)
 {

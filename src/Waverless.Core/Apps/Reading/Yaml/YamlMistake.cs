@@ -16,8 +16,7 @@ internal sealed partial record YamlMistake(int Line, int Column, string Message,
     private const string Indicators = "*@&!%`";
 
     /// <summary>
-    /// Finds the first common mistake in a text that the parser rejected. Returns null if none is
-    /// found.
+    /// Finds the first common mistake in YAML that the parser rejected. Returns null if none is found.
     /// </summary>
     public static YamlMistake? Find(string text)
     {
