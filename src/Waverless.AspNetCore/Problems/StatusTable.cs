@@ -195,7 +195,7 @@ internal static class StatusTable
     public static readonly ProblemKind NotSwitched = new(
         409,
         "not_switched",
-        "A node cannot run the version"
+        "A node cannot run the version of the app"
     );
     public static readonly ProblemKind BackupsOff = new(
         404,
@@ -244,7 +244,7 @@ internal static class StatusTable
     public static readonly ProblemKind RoleMissing = new(
         403,
         "role_missing",
-        "The role does not allow this"
+        "The caller's role does not allow the request"
     );
     public static readonly ProblemKind NoKeyConfigured = new(
         403,

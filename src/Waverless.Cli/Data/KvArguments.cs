@@ -13,7 +13,7 @@ internal static class KvArguments
     public static Argument<string?> Prefix { get; } =
         new("prefix")
         {
-            Description = "The beginning of the keys. Default: all keys",
+            Description = "The key prefix. Default: all keys",
             Arity = ArgumentArity.ZeroOrOne,
         };
 

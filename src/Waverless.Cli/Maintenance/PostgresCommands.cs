@@ -74,7 +74,7 @@ internal static class PostgresCommands
     }
 
     private static Argument<string> Database() =>
-        new("database") { Description = "The connection string of Npgsql" };
+        new("database") { Description = "The Npgsql connection string" };
 
     private static async Task CopyAsync(
         CommandOutput output,

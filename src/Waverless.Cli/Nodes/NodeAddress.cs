@@ -14,7 +14,7 @@ internal static class NodeAddress
             && url.Query.Length == 0
             ? url
             : throw ToolException.Usage(
-                $"'{text}' is not a valid address; expected one such as http://10.0.0.1:5000."
+                $"'{text}' is not a valid address; expected a URL such as http://10.0.0.1:5000."
             );
     }
 }

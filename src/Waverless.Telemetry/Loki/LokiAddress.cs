@@ -15,7 +15,7 @@ internal static class LokiAddress
             && address.Scheme is "http" or "https"
             ? address
             : throw new FormatException(
-                $"'{text}' is not an address of Loki; expected 'host:port' or 'http://host:port'."
+                $"'{text}' is not a valid Loki address; expected 'host:port' or 'http://host:port'."
             );
     }
 }

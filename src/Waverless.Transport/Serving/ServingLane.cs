@@ -82,7 +82,7 @@ internal sealed class ServingLane : IFrameSink
             default:
                 throw new WireException(
                     TransportErrorCode.Malformed,
-                    $"a frame {frame.Type} was not expected, or its header cannot be read"
+                    $"a frame of type {frame.Type} was not expected, or its header cannot be read"
                 );
         }
 

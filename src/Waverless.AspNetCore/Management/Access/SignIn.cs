@@ -143,7 +143,7 @@ internal sealed class SignIn
         var provider =
             services.GetService<IAuthorizationPolicyProvider>()
             ?? throw new InvalidOperationException(
-                $"MapWaverless() names the policy '{policy}', but the host has no authorization; "
+                $"MapWaverless() names the policy '{policy}', but authorization is not registered; "
                     + "expected 'builder.Services.AddAuthorization(...)'."
             );
         var found = provider.GetPolicyAsync(policy);
@@ -155,8 +155,8 @@ internal sealed class SignIn
 
     private static InvalidOperationException Unknown(string policy) =>
         new(
-            $"MapWaverless() names the policy '{policy}', which the host does not have; expected "
-                + "one that 'AddAuthorization(options => options.AddPolicy(...))' adds."
+            $"MapWaverless() names the policy '{policy}', which does not exist. Add it "
+                + "with 'AddAuthorization(options => options.AddPolicy(...))'."
         );
 
     private sealed class KeyTaker : IAllowAnonymous;

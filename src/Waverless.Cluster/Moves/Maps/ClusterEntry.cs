@@ -88,7 +88,7 @@ internal sealed class ClusterEntry(
         {
             throw new StorageException(
                 StorageError.Unavailable,
-                $"The metadata's record of node {self.Id} was changed at the same time."
+                $"The metadata record of node {self.Id} was changed by a concurrent write."
             );
         }
 

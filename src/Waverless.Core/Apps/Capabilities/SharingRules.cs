@@ -105,7 +105,7 @@ internal static class SharingRules
             if ((wants & ~shared) != 0)
             {
                 yield return $"Line {line}: '{pattern}' requests {wants}, but '{other}' shares "
-                    + $"{shared} with '{app.Name}'; expected the missing operations under its 'shares'.";
+                    + $"{shared} with '{app.Name}'. Add the missing operations under its 'shares'.";
             }
         }
     }
