@@ -109,6 +109,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     /// <summary>
     /// Records in a commit that a job has failed permanently, and enqueues its continuation job, if
     /// any.
+    /// If a workflow called the function, adds the reply to that workflow instead.
     /// </summary>
     public void Failed(
         Commit commit,
