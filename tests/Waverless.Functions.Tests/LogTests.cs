@@ -55,6 +55,37 @@ public sealed class LogTests
         }
     }
 
+    [Fact]
+    public async Task Large_frames_do_not_cause_a_line_to_be_dropped()
+    {
+        var logged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var host = await FunctionHost.StartAsync(functions =>
+            functions.Add("write", Write)
+        );
+        await host.Node.SendAsync(FakeNode.CallOf("write"));
+        await logged.Task;
+
+        Frame frame;
+        do
+        {
+            frame = await host.Node.ReadAsync();
+        } while (frame.BodyCase is not (Frame.BodyOneofCase.Log or Frame.BodyOneofCase.Result));
+
+        Assert.Equal("behind", frame.Log?.Message);
+
+        Payload Write(FunctionCall call)
+        {
+            for (var i = 0; i < 4; i++)
+            {
+                _ = call.SetAsync($"key{i}", new string('a', 900_000));
+            }
+
+            Log(call, "behind");
+            logged.SetResult();
+            return default;
+        }
+    }
+
     private static Payload Log(FunctionCall call, string text)
     {
         call.Log(LogLevel.Warning, text);

@@ -186,6 +186,12 @@ test('Log entries are dropped if the node reads too slowly', async () => {
   assert.ok(logged.every(({ message }) => message.length === 16_384));
 });
 
+test('Large frames do not cause a log entry to be dropped', async () => {
+  await host.call('floods');
+  await host.call('logsBehindWrites');
+  assert.equal(host.logs.at(-1).message.slice(0, 10), 'behind');
+});
+
 test('Requests above the limit of the node wait', async () => {
   assert.equal(await text('many'), '200');
   assert.ok(host.waitingMost <= host.requestsMax, `${host.waitingMost} waited at once`);

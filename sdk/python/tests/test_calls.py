@@ -173,6 +173,11 @@ class CallTests(unittest.IsolatedAsyncioTestCase):
         self.assertIn(len(self.host.logs), range(64, 100))
         self.assertEqual({len(entry.message) for entry in self.host.logs}, {16_384})
 
+    async def test_large_frames_do_not_cause_a_log_entry_to_be_dropped(self) -> None:
+        await self.host.call("floods")
+        await self.host.call("logs_behind_writes")
+        self.assertEqual(self.host.logs[-1].message[:10], "behind")
+
     async def test_a_function_can_have_a_name_that_python_does_not_allow(self) -> None:
         self.assertEqual((await self.host.call("names.of-any_kind")).body, b"found")
 

@@ -7,10 +7,11 @@ from collections.abc import Callable
 
 from ._errors import ProtocolError, RequestRefused, Status
 from ._frames import Frame, FrameReader, encode_frame
-from ._messages import Message, Ping, Pong
+from ._messages import LogEntry, Message, Ping, Pong
 
 # Limit until the node has sent its own limit.
 _FIRST_FRAME_BYTES_MAX = 1 << 20
+_UNREAD_LOG_BYTES_MAX = 1 << 20
 
 
 class Connection(asyncio.Protocol):
@@ -28,6 +29,8 @@ class Connection(asyncio.Protocol):
         self._reader = FrameReader(_FIRST_FRAME_BYTES_MAX)
         self._out: list[bytes] = []
         self._out_bytes = 0
+        # Only log entries count, so that a large response does not cause entries to be dropped.
+        self._log_bytes = 0
         self._loop = asyncio.get_running_loop()
         self._transport: asyncio.Transport | None = None
         self._failure: Exception | None = None
@@ -59,11 +62,12 @@ class Connection(asyncio.Protocol):
         """Sets the maximum length of a frame in both directions."""
         self._reader.longest = frame_bytes_max
 
-    @property
-    def backlog(self) -> int:
-        """Number of bytes that the node has not read yet."""
-        written = self._transport.get_write_buffer_size() if self._transport else 0
-        return written + self._out_bytes
+    def log(self, entry: LogEntry) -> None:
+        """Sends a log entry, unless too many earlier entries wait for the node to read them."""
+        self._forget_read_logs()
+        if self._log_bytes <= _UNREAD_LOG_BYTES_MAX:
+            self.send(0, entry)
+            self._log_bytes += len(self._out[-1])
 
     def send(self, frame_id: int, body: Message) -> None:
         """Sends a frame. All frames of one event loop iteration are sent in one write."""
@@ -71,6 +75,7 @@ class Connection(asyncio.Protocol):
         if len(frame) - 4 > self._reader.longest:
             most = f"the maximum is {self._reader.longest}"
             raise RequestRefused(Status.TOO_LARGE, f"The frame has {len(frame) - 4} bytes; {most}.")
+        self._forget_read_logs()
         self._out.append(frame)
         self._out_bytes += len(frame)
         if len(self._out) == 1:
@@ -83,6 +88,12 @@ class Connection(asyncio.Protocol):
         if self._transport is not None:
             self._transport.close()
         await self._closed
+
+    def _forget_read_logs(self) -> None:
+        """Lowers the size of the unread log entries to the size of all unread frames."""
+        if self._log_bytes:
+            written = self._transport.get_write_buffer_size() if self._transport else 0
+            self._log_bytes = min(self._log_bytes, written + self._out_bytes)
 
     def _flush(self) -> None:
         frames, self._out, self._out_bytes = self._out, [], 0

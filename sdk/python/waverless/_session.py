@@ -33,7 +33,6 @@ from ._payload import Payload, Response
 from ._requests import Requests
 
 LOG_CHARACTERS_MAX = 16_384
-LOG_BACKLOG_BYTES_MAX = 1 << 20
 ERROR_CHARACTERS_MAX = 4096
 
 
@@ -89,9 +88,8 @@ class Session:
 
     def log(self, call: int, message: str, level: int, progress: int = 0) -> None:
         """Logs for a call, or for the process if `call` is 0. Drops messages if the node is slow."""
-        if self._connection.backlog <= LOG_BACKLOG_BYTES_MAX:
-            text = message[:LOG_CHARACTERS_MAX]
-            self.send(0, LogEntry(call, _severity(level), text, progress))
+        text = message[:LOG_CHARACTERS_MAX]
+        self._connection.log(LogEntry(call, _severity(level), text, progress))
 
     def _take(self, frame: Frame) -> None:
         match frame.body:

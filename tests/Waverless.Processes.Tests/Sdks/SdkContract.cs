@@ -147,7 +147,7 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     {
         using var enough = new CancellationTokenSource();
         var busy = Node.CallAsync("busy", ct: enough.Token);
-        await Eventually.HoldsAsync(() => Task.FromResult(HasLogged("busy")));
+        await Eventually.HoldsAsync(() => Task.FromResult(busy.IsCompleted || HasLogged("busy")));
         Assert.Equal("x", await Node.TextAsync("echo", "x"));
         Assert.False(busy.IsCompleted);
         await enough.CancelAsync();

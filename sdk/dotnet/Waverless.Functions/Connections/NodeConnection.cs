@@ -19,7 +19,7 @@ internal sealed class NodeConnection : IDisposable
     /// </summary>
     public const long UnreadBytesMax = 1 << 30;
 
-    /// <summary>Number of waiting bytes from which log entries are dropped.</summary>
+    /// <summary>Size of the unread log entries, in bytes, from which further entries are dropped.</summary>
     public const int LogBacklogBytesMax = 1 << 20;
 
     private readonly Socket _socket = new(
@@ -34,7 +34,11 @@ internal sealed class NodeConnection : IDisposable
     private readonly TaskCompletionSource<string?> _ended = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
+    private readonly Lock _logGate = new();
     private FrameWriter _writer;
+
+    // Only log entries count, so that a large response does not cause entries to be dropped.
+    private int _logBytes;
 
     private NodeConnection(Action<NodeConnection, Frame> received)
     {
@@ -97,7 +101,11 @@ internal sealed class NodeConnection : IDisposable
     }
 
     /// <summary>Sends a frame. Returns false if the frame is too long.</summary>
-    public bool Send(Frame frame) => _writer.Write(frame);
+    public bool Send(Frame frame)
+    {
+        ForgetReadLogs();
+        return _writer.Write(frame);
+    }
 
     /// <summary>
     /// Sends a log entry. The entry is dropped if the node reads too slowly, because no code waits
@@ -105,10 +113,18 @@ internal sealed class NodeConnection : IDisposable
     /// </summary>
     public void Log(LogEntry entry)
     {
-        if (_writer.WaitingBytes < LogBacklogBytesMax)
+        ForgetReadLogs();
+        lock (_logGate)
         {
-            Send(new Frame { Log = entry });
+            if (_logBytes >= LogBacklogBytesMax)
+            {
+                return;
+            }
+
+            _logBytes += FrameLimits.PrefixBytes + entry.CalculateSize();
         }
+
+        _writer.Write(new Frame { Log = entry });
     }
 
     /// <summary>Completes when all frames so far have been sent.</summary>
@@ -118,6 +134,18 @@ internal sealed class NodeConnection : IDisposable
     {
         End(null);
         _socket.Dispose();
+    }
+
+    /// <summary>Lowers the size of the unread log entries to the size of all unread frames.</summary>
+    private void ForgetReadLogs()
+    {
+        if (Volatile.Read(ref _logBytes) > 0)
+        {
+            lock (_logGate)
+            {
+                _logBytes = Math.Min(_logBytes, _writer.WaitingBytes);
+            }
+        }
     }
 
     private FrameWriter NewWriter(int frameBytesMax) =>

@@ -100,6 +100,11 @@ const functions = {
   floods: (call) => {
     for (let i = 0; i < 1000; i++) call.log('x'.repeat(20_000));
   },
+  logsBehindWrites: async (call) => {
+    const writes = ['a', 'b', 'c'].map((key) => call.set(key, Buffer.alloc(900_000)));
+    call.log('behind');
+    await Promise.all(writes);
+  },
   waits: async (call) => {
     await once(call.signal, 'abort');
     const late = await attempted(() => call.set('late', 'write'));

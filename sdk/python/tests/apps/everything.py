@@ -232,6 +232,14 @@ async def floods(call: Call) -> None:
         call.log("x" * 20_000)
 
 
+@app.function
+async def logs_behind_writes(call: Call) -> None:
+    writes = asyncio.gather(*(call.set(key, b"x" * 900_000) for key in "abc"))
+    await asyncio.sleep(0)
+    call.log("behind")
+    await writes
+
+
 @app.function(name="names.of-any_kind")
 async def renamed(_: Call) -> str:
     return "found"
