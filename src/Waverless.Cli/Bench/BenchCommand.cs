@@ -150,7 +150,7 @@ internal static class BenchCommand
         return FileOf(run, title, CommandOf(target, loads), runs);
     }
 
-    /// <summary>Runs a profile. Each of its calls has its own results.</summary>
+    /// <summary>Runs a load profile, with separate results for each call that it defines.</summary>
     private static async Task<BenchFile> RunProfileAsync(
         CommandRun run,
         string file,

@@ -25,7 +25,9 @@ internal sealed record NodeSettings
     /// <summary>Whether the node becomes ready only after its apps are deployed.</summary>
     public bool AwaitsApps { get; init; }
 
-    /// <summary>Whether the node has the .NET delegates that experiments compare.</summary>
+    /// <summary>
+    /// Whether the node registers the workloads of the experiments as .NET delegates.
+    /// </summary>
     public bool HasExperiments { get; init; }
 
     /// <summary>

@@ -3,7 +3,7 @@ namespace Waverless.Cluster.Calls;
 /// <summary>Specifies how a call between nodes failed.</summary>
 internal enum CallFailure
 {
-    /// <summary>The node has returned the function's result or a final error.</summary>
+    /// <summary>The called node has returned the function's result or a final error.</summary>
     None,
 
     /// <summary>The function has certainly not started, so the call can be sent again.</summary>

@@ -24,7 +24,7 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
             return again;
         }
 
-        // Only the owner of the partition can run this call, and it may become available again.
+        // Only the partition's owner can run this call. Try the owner again, because it may recover.
         if (!function.IsStateless || route.IsOnce)
         {
             return again;

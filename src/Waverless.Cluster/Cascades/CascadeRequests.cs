@@ -10,8 +10,8 @@ namespace Waverless.Cluster.Cascades;
 /// <summary>Receives updates about the cascades that callers on this node wait for.</summary>
 internal sealed class CascadeRequests(CascadeRegistry registry)
 {
-    // The last message of each node. A node sends its messages one by one, so a message that is not
-    // newer is a duplicate.
+    // The last message received from each node. A node sends its messages one at a time, so a message
+    // that is not newer than the last one is a duplicate.
     private readonly ConcurrentDictionary<NodeId, Heard> _heard = new();
 
     public void Serve(PeerRequests requests) =>

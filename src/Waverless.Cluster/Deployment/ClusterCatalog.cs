@@ -41,10 +41,10 @@ internal sealed class ClusterCatalog(
     /// <summary>The id of this node.</summary>
     public NodeId Self => _self;
 
-    /// <summary>Whether this node is preparing a version. The deployment waits for it.</summary>
+    /// <summary>Whether this node is preparing an app version for a deployment.</summary>
     public bool IsPreparing => _isPreparing;
 
-    /// <summary>The acknowledgements of all nodes.</summary>
+    /// <summary>The acknowledgements that all nodes have sent for deployment steps.</summary>
     public DeploymentAcks Acks { get; } = new();
 
     public CatalogStore Store => catalog;
@@ -52,8 +52,8 @@ internal sealed class ClusterCatalog(
     public IPackageDepot Depot => depot;
 
     /// <summary>
-    /// Returns whether the cluster may have a version of an app that this node does not run yet,
-    /// because the catalog is unavailable or the node could not apply it.
+    /// Returns whether the cluster may have a version of an app that this node does not run yet. This
+    /// is the case if the catalog is unavailable or the node could not activate the version.
     /// </summary>
     public bool MayCome(string app) =>
         !_isCurrent || (_active.TryGetValue(app, out var hash) && hash != depot.ActiveHash(app));
@@ -137,7 +137,8 @@ internal sealed class ClusterCatalog(
         }
         else
         {
-            // Retries failed steps automatically, for example after a full disk.
+            // A deployment step has failed, for example because the disk was full. Retry with
+            // backoff.
             _retryAfter = Min(_retryAfter * 2, DeployLimits.RetryPauseMax);
             await WatchAsync(position, _retryAfter, ct);
         }
@@ -164,7 +165,7 @@ internal sealed class ClusterCatalog(
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            // The given time has passed. The caller reads the catalog again.
+            // The time limit of the watch has expired. The caller reads the catalog again.
         }
     }
 
@@ -198,7 +199,8 @@ internal sealed class ClusterCatalog(
     }
 
     /// <summary>
-    /// Applies the record of an app. Returns false if the active version does not run on this node.
+    /// Applies an app's catalog record to this node. Returns false if the node does not run the app's
+    /// active version afterwards.
     /// </summary>
     private async Task<bool> ReconcileAsync(AppRecord record, CancellationToken ct)
     {
@@ -344,7 +346,7 @@ internal sealed class ClusterCatalog(
                 && !(failure is OperationCanceledException && ct.IsCancellationRequested)
             )
         {
-            // Every failure is returned, because an exception would stop the node from following
+            // Return the error as a message, because an exception would stop the node from watching
             // the catalog.
             return failure.Message;
         }

@@ -11,9 +11,8 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has reported the result of the trial start. A report for an earlier
-    /// deployment of the same version does not count, because that deployment may not have started
-    /// the version.
+    /// Whether this node has reported the result of this trial. A report for an earlier deployment of
+    /// the same version does not count, because that deployment may not have started the version.
     /// </summary>
     public bool IsOver
     {

@@ -14,7 +14,7 @@ internal sealed record LeaseParts
 {
     public required ClusterDatabase Database { get; init; }
 
-    /// <summary>The local engine of the node.</summary>
+    /// <summary>The local storage engine of the node.</summary>
     public required IStorageEngine Engine { get; init; }
 
     public required PartitionOwners Owners { get; init; }

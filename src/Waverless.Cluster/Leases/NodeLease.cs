@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Leases;
 /// <param name="clock">A monotonic clock that also advances while the machine is suspended.</param>
 internal sealed class NodeLease(Func<TimeSpan> clock)
 {
-    /// <summary>Time for which a renewal is valid, from the moment at which it was sent.</summary>
+    /// <summary>Duration of the lease, measured from the time at which its renewal was sent.</summary>
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(5);
 
     /// <summary>

@@ -25,8 +25,8 @@ internal sealed class ShardLeases
     private static readonly TimeSpan DoubtfulAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Maximum time that renewals wait for another database operation, which may be blocked by a
-    /// node that has failed during a transaction.
+    /// Maximum time that the lease renewal loop waits for any other database operation. A node that
+    /// has failed during a transaction can block these operations.
     /// </summary>
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(2);
 
@@ -178,16 +178,17 @@ internal sealed class ShardLeases
         var received = lease.Now;
         if (_renewed is { } last && received - last > NodeLease.Validity)
         {
-            // The process was suspended, or the database was unavailable. Streams from other nodes
-            // may have ended without an error.
+            // The lease had expired, because the process was suspended or the database was
+            // unavailable. Restart the metadata watches, because they may have ended without an
+            // error.
             _parts.Life.Renew();
         }
 
         _renewed = received;
         Learn(view);
 
-        // The node no longer serves the shards that it has lost, so the lease covers only shards
-        // that it owns.
+        // Extend the lease only now that Learn has stopped serving the shards that this node has
+        // lost.
         lease.Extend(sent);
         var lost = _lost.Find(view.Nodes, sent, received);
         await ReassignAsync(view, lost);
@@ -289,7 +290,7 @@ internal sealed class ShardLeases
             .WithinAsync(StepMax, _parts.Time, _parts.Stopping);
 
     /// <summary>
-    /// If the database server has changed, reloads the partitions that have more commits than the
+    /// If the database server has changed, reloads each partition whose local copy is ahead of the
     /// database. A standby server that was promoted may lack the latest commits.
     /// </summary>
     private async Task CheckServerAsync(RegistryView view)
@@ -339,7 +340,8 @@ internal sealed class ShardLeases
             }
             catch (StorageException)
             {
-                // The periodic renewal also finds the changes.
+                // Ignore the error. Each periodic lease renewal also reads the changes to the
+                // registry.
                 await Task.Delay(RenewEvery, _parts.Time, CancellationToken.None);
             }
             catch (OperationCanceledException)
@@ -362,7 +364,7 @@ internal sealed class ShardLeases
         }
     }
 
-    /// <summary>Waits for the next renewal, or until something has changed.</summary>
+    /// <summary>Waits until the next lease renewal is due or <see cref="Wake"/> is called.</summary>
     private async Task PauseAsync(TaskCompletionSource wake)
     {
         await using var timer = _parts.Time.CreateTimer(

@@ -22,7 +22,7 @@ internal sealed class ShardRelease(LeaseParts parts)
     private readonly IPartitionTransfer _transfer = (IPartitionTransfer)parts.Engine;
     private readonly bool[] _isReleasing = new bool[IClusterRegistry.ShardCount];
 
-    // Epoch in which each shard was given away. 0 if it was not.
+    // For each shard, the epoch in which this node handed it over. 0 if no handover is pending.
     private readonly long[] _givenIn = new long[IClusterRegistry.ShardCount];
     private int _isRunning;
 
@@ -35,8 +35,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     public bool IsReleasing(int shard) => Volatile.Read(ref _isReleasing[shard]);
 
     /// <summary>
-    /// Completes the release of shards for which the cluster registry shows a new owner. Until
-    /// then, a shard counts as being released, so that this node does not load the shard again.
+    /// Completes the release of each shard for which the cluster registry shows a new owner. Until
+    /// its release is complete, this node does not load a shard again.
     /// </summary>
     public void Settle(RegistryView view)
     {
@@ -142,16 +142,16 @@ internal sealed class ShardRelease(LeaseParts parts)
             parts.Owners.Close(shard);
         }
 
-        // The metadata shard cannot be fenced. Late commits to that shard fail as soon as its new
-        // owner is recorded in the database.
+        // Fencing makes a shard reject further commits. The metadata shard cannot be fenced, but this
+        // node's commits to it fail as soon as the database records the new owner.
         Drop(partitions);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {
             await _transfer.FenceAsync(shard);
         }
 
-        // Drop again, because events and deadlines may have been added while the shards were being
-        // fenced.
+        // Remove events and deadlines from memory again, because commits may have added some while
+        // the shards were being fenced.
         Drop(partitions);
     }
 

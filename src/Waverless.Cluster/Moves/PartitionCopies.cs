@@ -72,7 +72,8 @@ internal sealed class PartitionCopies(MoveParts parts)
     }
 
     /// <summary>
-    /// Removes entries of copies that were deleted, or whose partition this node owns again.
+    /// Removes a partition from <see cref="Kept"/> if its local copy was deleted or this node owns
+    /// the partition again.
     /// </summary>
     public void Settle()
     {

@@ -5,8 +5,8 @@ using Waverless.Scheduling;
 namespace Waverless.Cluster.Placement;
 
 /// <summary>
-/// Creates the first map of a cluster. All nodes compute the same map from the cluster file, so
-/// they do not have to exchange it.
+/// Creates the first placement map of a cluster. All nodes compute the same map from the cluster
+/// file, so they do not have to exchange it.
 /// </summary>
 internal static class InitialMap
 {

@@ -4,8 +4,8 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Placement;
 
 /// <summary>
-/// The owner of each partition according to this node's map, and whether this node currently serves
-/// the partitions that it owns. Thread-safe. Lookups neither lock nor allocate.
+/// Tracks the owner of each partition according to this node's placement map, and whether this node
+/// currently serves the partitions that it owns. Thread-safe. Lookups neither lock nor allocate.
 /// </summary>
 /// <param name="self">The id of this node.</param>
 /// <param name="coordinator">
@@ -121,14 +121,17 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     }
 
     /// <summary>
-    /// Replaces the placement map if the given map has a higher epoch and a matching history id.
-    /// Returns true if the map was replaced.
+    /// Replaces the placement map if the given map has a higher epoch and a matching
+    /// <see cref="PlacementMap.History"/>. Returns true if the map was replaced.
     /// </summary>
     public bool Learn(PlacementMap? map) =>
         map is not null
         && Learn(map, static (map, before) => map.Epoch > before.Epoch && map.IsOfHistory(before));
 
-    /// <summary>Replaces the placement map if the given map has a different history id.</summary>
+    /// <summary>
+    /// Replaces the placement map if the given map has a different
+    /// <see cref="PlacementMap.History"/>.
+    /// </summary>
     public void Adopt(PlacementMap map) =>
         Learn(map, static (map, before) => !map.IsOfHistory(before));
 

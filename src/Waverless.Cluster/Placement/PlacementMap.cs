@@ -73,7 +73,9 @@ internal sealed class PlacementMap
     /// <summary>Returns the number of shards that a node owns.</summary>
     public int SharesOf(NodeId node) => Homes.Count(home => home == node);
 
-    /// <summary>Returns the next map, in which the given shards have a new owner.</summary>
+    /// <summary>
+    /// Returns a map with the next epoch, in which the given shards have a new owner.
+    /// </summary>
     public PlacementMap With(IEnumerable<int> shards, NodeId home)
     {
         var homes = Homes.ToBuilder();

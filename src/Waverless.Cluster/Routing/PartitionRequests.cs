@@ -10,7 +10,7 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Routing;
 
-/// <summary>Serves the partitions that this node owns to other nodes.</summary>
+/// <summary>Handles requests from other nodes for the partitions that this node owns.</summary>
 internal sealed class PartitionRequests(
     CommitPipeline commits,
     IStorageEngine engine,
@@ -224,7 +224,7 @@ internal sealed class PartitionRequests(
             var partition = new PartitionId(target!.App, (int)target.Number);
             var reply = await serve(partition);
 
-            // A partition that moved during the read may be incomplete here.
+            // If the partition moved to another node during the read, the result may be incomplete.
             return isRead && Refuse(target) is { } moved
                 ? PeerCodec.Refuse(moved)
                 : PeerCodec.Reply(reply);

@@ -9,10 +9,10 @@ using Waverless.Kv;
 namespace Waverless.History;
 
 /// <summary>
-/// Encodes and decodes history records. A record starts with a <see cref="HistoryRecordHeader"/>.
-/// The header is followed by length-prefixed (LEB128) values: app, function, key, version, method,
-/// path, caller, repeated invocation, error and the event's app. If the event's app is not empty,
-/// its partition, revision and ordinal follow. The record ends with the input, the output and the
+/// Encodes and decodes history records. A record starts with a <see cref="HistoryRecordHeader"/>. The
+/// header is followed by length-prefixed (LEB128) values: app, function, key, version, method, path,
+/// caller, repeated invocation, error and the event's app. If the event's app is not empty, the
+/// event's partition, revision and ordinal follow. The record ends with the input, the output and the
 /// log lines.
 /// </summary>
 internal static class HistoryCodec

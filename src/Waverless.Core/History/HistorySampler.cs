@@ -9,8 +9,9 @@ namespace Waverless.History;
 /// <param name="ticksPerSecond">Frequency of the clock that measures run times.</param>
 internal sealed class HistorySampler(long ticksPerSecond)
 {
-    // One multiplication by Up cancels 99 multiplications by Down, so the threshold settles where 1% of
-    // the runs are slower.
+    // Factors that adjust the estimated 99th percentile of the run time after each run. One
+    // multiplication by Up cancels 99 by Down, so the estimate settles where 1% of the runs are
+    // slower.
     private const double Down = 0.999;
     private const double Up = 1.104;
 

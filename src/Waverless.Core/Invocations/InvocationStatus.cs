@@ -43,7 +43,7 @@ public enum InvocationStatus
     /// </summary>
     TimedOut,
 
-    /// <summary>The caller disconnected before the end.</summary>
+    /// <summary>The caller disconnected before the function ended.</summary>
     Cancelled,
 
     /// <summary>
@@ -56,7 +56,7 @@ public enum InvocationStatus
     /// </summary>
     Trapped,
 
-    /// <summary>The function exceeded its stack. Caused by the function.</summary>
+    /// <summary>The function overflowed its stack. Caused by the function.</summary>
     StackExhausted,
 
     /// <summary>The function exceeded its memory limit. Caused by the function.</summary>
@@ -73,8 +73,8 @@ public enum InvocationStatus
     TooLarge,
 
     /// <summary>
-    /// In every run until the deadline, another commit changed data that the function had read.
-    /// Nothing was written. Retry the call.
+    /// Every run before the deadline conflicted with another commit, which changed data that the
+    /// function had read. Nothing was written. Retry the call.
     /// </summary>
     Conflict,
 
@@ -129,8 +129,8 @@ public enum InvocationStatus
     NodeLost,
 
     /// <summary>
-    /// The invocation waited for a lock or a function that in turn waited for the invocation. Retry
-    /// the call if the order of locks was the cause.
+    /// The invocation was part of a deadlock while it waited for a lock or for another function.
+    /// Retry the call if the deadlock was caused by locks that were taken in different orders.
     /// </summary>
     Deadlock,
 }

@@ -39,7 +39,7 @@ internal sealed record ResponseHead(
                     .Prepend(contentType)
             );
 
-    /// <summary>Separates the text that <see cref="Join"/> has created.</summary>
+    /// <summary>Parses a string that <see cref="Join"/> has created.</summary>
     public static (string? ContentType, ResponseHead? Head) Split(string? text)
     {
         var lines = text?.Split(Separator) ?? [];

@@ -25,7 +25,7 @@ internal static class JobLimits
     /// </summary>
     public static readonly TimeSpan ActiveRetention = TimeSpan.FromDays(30);
 
-    /// <summary>Minimum time between two stored reports of progress.</summary>
+    /// <summary>Minimum time between two writes of a job's progress.</summary>
     public static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>

@@ -254,7 +254,7 @@ public sealed class KvBatch
 
     /// <summary>Enqueues a job. The function runs after the commit.</summary>
     /// <param name="id">
-    /// A new id from <see cref="IJobs.NewId"/>, with the same function and options.
+    /// A new id that <see cref="IJobs.NewId"/> created for the same function and options.
     /// </param>
     /// <param name="function">
     /// Function of the job, as <c>app/function</c>, or the name of a function in the app of the id.

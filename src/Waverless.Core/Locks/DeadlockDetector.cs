@@ -80,7 +80,7 @@ internal sealed class DeadlockDetector(
     /// <summary>Removes a wait that has ended.</summary>
     /// <param name="wait">The wait. Null if the invocation runs on another node.</param>
     /// <param name="isGranted">
-    /// Whether the invocation received the lock or was admitted.
+    /// Whether the invocation received the lock that it waited for, or was allowed to start.
     /// </param>
     public void End(BlockedInvocation? wait, bool isGranted)
     {
@@ -98,8 +98,8 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // Keep the record of a failed wait, so that callers that time out because of this wait can
-        // mention it in their errors.
+        // A failed wait stays in the Blocked property of the invocation and its callers, so that
+        // their timeout errors can name it as the cause.
         var waiter = isGranted ? wait.Waiter : null;
         for (; waiter is not null; waiter = waiter.Parent)
         {

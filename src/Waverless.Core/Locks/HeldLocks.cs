@@ -201,7 +201,8 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         CancellationToken ct
     )
     {
-        // Release the exclusive turn first, because the holder of the lock may be waiting for it.
+        // Give up the exclusive right to commit to the partition before waiting. The lock's holder
+        // may need to commit before it releases the lock.
         turn?.Dispose();
         using var bound = WaitBound.Of(waiter.Deadline, runner.Time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, runner.Locks);

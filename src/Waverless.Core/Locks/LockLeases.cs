@@ -71,7 +71,7 @@ internal sealed partial class LockLeases
     /// <summary>Detects and resolves deadlocks.</summary>
     public DeadlockDetector Deadlocks { get; }
 
-    /// <summary>Duration of each lease of a lock that is renewed automatically.</summary>
+    /// <summary>Lease duration of locks that are renewed automatically.</summary>
     public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(LeaseSeconds);
 
     /// <inheritdoc cref="LockTable.FindOwnerBefore"/>

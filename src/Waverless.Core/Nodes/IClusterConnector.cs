@@ -14,7 +14,7 @@ internal interface IClusterConnector
     /// <param name="parts">Dependencies of the node. The engine is the node's own store.</param>
     /// <param name="catalog">Apps that are deployed on the node.</param>
     /// <param name="bootId">Identifies this run of the node.</param>
-    /// <param name="warming">Measures the load and the functions of the node.</param>
+    /// <param name="warming">Provides the node's load and function statistics.</param>
     /// <param name="spans">Records the spans of calls that run on other nodes.</param>
     /// <param name="tasks">Runs background work.</param>
     IClusterConnection Connect(

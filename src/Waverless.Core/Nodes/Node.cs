@@ -59,7 +59,7 @@ internal sealed partial class Node : IAsyncDisposable
             parts.Activity
         );
 
-        // From here on, the engine is the store of the whole cluster.
+        // In a cluster, parts.Engine is replaced here with an engine that covers all nodes.
         Connection = parts.Cluster?.Connect(parts, Catalog, BootId, Warming, _spans, _tasks);
         _parts = parts = parts with { Engine = Connection?.Engine ?? local };
         Cascades = new CascadeRegistry(settings.NodeId, BootId, parts.Time, Connection?.Cascades);
@@ -213,7 +213,7 @@ internal sealed partial class Node : IAsyncDisposable
 
     public AppCatalog Catalog { get; }
 
-    /// <summary>Measures the functions and keeps instances warm.</summary>
+    /// <summary>Collects function statistics and keeps instances warm.</summary>
     public AppWarming Warming { get; }
 
     /// <summary>The node's connection to its cluster. Null for a single node.</summary>
@@ -238,8 +238,8 @@ internal sealed partial class Node : IAsyncDisposable
     public IStorageEngine Engine => _parts.Engine;
 
     /// <summary>
-    /// Functions that were started by an event and still run after their timeout. A function is
-    /// listed once for each such run.
+    /// Functions that were started by an event and are still running after their timeout. A function
+    /// is listed once for each overdue run.
     /// </summary>
     public IEnumerable<FunctionAddress> Overdue =>
         _parts.Runtimes.OfType<IOverdueSource>().SelectMany(runtime => runtime.Overdue.Functions);

@@ -28,8 +28,8 @@ public sealed partial class FunctionContext
     /// </summary>
     internal string? Query => RequestInput.QueryOf(_call);
 
-    // Token for store calls. No deadline token is created for these calls, because the host enforces their
-    // time limit. A cancelled function can still read and write, for example to undo its changes.
+    // Token for store calls. It needs no deadline, because the invocation host limits the duration of
+    // these calls. A cancelled function can still read and write, for example to undo its changes.
     private CancellationToken Waiting
     {
         get
@@ -118,7 +118,7 @@ public sealed partial class FunctionContext
     internal bool DeadlineFired =>
         _deadline is { } present && present.Token.IsCancellationRequested;
 
-    /// <summary>Calls another function. The caller can cancel the call before the deadline.</summary>
+    /// <summary>Calls another function. The token can cancel the call before the deadline.</summary>
     internal async ValueTask<InvocationResult> CallAsync(
         FunctionAddress function,
         Payload payload,
@@ -135,8 +135,8 @@ public sealed partial class FunctionContext
             ValueTask<InvocationResult> calling;
             try
             {
-                // The host numbers the call before CallAsync returns. Recorded calls therefore have
-                // the order in which the function made them.
+                // CallAsync assigns the call's sequence number synchronously, so calls are recorded
+                // in the order in which the function made them.
                 calling = _host.CallAsync(
                     function,
                     payload,

@@ -112,13 +112,16 @@ public sealed partial class FunctionContext
     public IServiceProvider Services => Scope.ServiceProvider;
 
     /// <summary>Media type of the response.</summary>
-    /// <value>Default: null, which selects a media type based on the type of the response.</value>
+    /// <value>
+    /// Default: null, which derives the media type from the value that the function returns.
+    /// </value>
     public string? ContentType { get; set; }
 
     internal Invocation Call => _call;
 
     /// <summary>
-    /// JSON options of the host for HTTP responses. Null to use the web defaults.
+    /// The host's JSON options for HTTP responses. Null to use
+    /// <see cref="JsonSerializerDefaults.Web"/>.
     /// </summary>
     internal JsonSerializerOptions? HostJson => _environment.Json.Options;
 
@@ -179,7 +182,7 @@ public sealed partial class FunctionContext
     /// Key declared with <c>Reads</c>, or the key that started the invocation.
     /// </param>
     /// <exception cref="InvocationRefusedException">
-    /// The key is not declared, was changed concurrently, or the store failed.
+    /// The key is not declared, the key was changed concurrently, or the store failed.
     /// </exception>
     public async ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key)
     {
@@ -421,8 +424,8 @@ public sealed partial class FunctionContext
         _gate.TryEnter(Address) ? default : new ValueTask(_gate.EnterAsync(Address));
 
     /// <summary>
-    /// Waits for earlier reads and writes, and registers an operation that can then run
-    /// concurrently with later ones.
+    /// Waits for earlier reads and writes. Then registers an operation that can run concurrently with
+    /// later operations.
     /// </summary>
     private async ValueTask BeginBesideAsync()
     {

@@ -18,11 +18,13 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public bool IsFull => Commit.EventCount >= TimerLimits.FiringsPerCommit;
 
-    /// <summary>Deletes an alarm that does not belong to the current state of its timer.</summary>
+    /// <summary>
+    /// Deletes an outdated alarm. An alarm is the expiring key that makes a timer fire.
+    /// </summary>
     public void Discard(byte[] timer, ulong? number, in ExpiringKey alarm)
     {
-        // The timer may be set again concurrently, to the same time. The condition below then makes
-        // this commit fail, so that the new alarm is not deleted.
+        // Another commit may concurrently set the timer to the same due time. The condition below
+        // then makes this commit fail, so that the new alarm is not deleted.
         if (number is { } read)
         {
             Commit.RequireRevision(timer, read, KeyArea.System);
@@ -89,8 +91,8 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     }
 
     /// <summary>
-    /// If the commit fires only one timer, prepares its function, so that the function can start as
-    /// soon as the commit is written.
+    /// If the commit fires only one timer, prepares the timer's function, so that the function can
+    /// start as soon as the commit is written.
     /// </summary>
     public void Announce()
     {

@@ -67,7 +67,7 @@ public sealed partial class WorkflowContext
     /// </remarks>
     public IServiceProvider Services => Turn.Services;
 
-    /// <summary>The turn in which the code runs.</summary>
+    /// <summary>The current run of the workflow's code, which handles one message.</summary>
     [AllowNull]
     internal WorkflowTurn Turn
     {
@@ -283,8 +283,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Returns the version of the code with which the workflow began, so that the code can keep earlier
-    /// versions for running workflows. Call it before the first step.
+    /// Returns the code version with which this workflow began. Use the result to run the old logic
+    /// for workflows that began with an earlier version. Call this method before the first step.
     /// </summary>
     /// <param name="current">Version with which new workflows begin.</param>
     /// <param name="oldest">

@@ -53,7 +53,10 @@ internal sealed class WorkflowCode
     /// <summary>Operations that run in a step.</summary>
     public IEnumerable<IOperation> InSteps => _steps.SelectMany(OperationsOf);
 
-    /// <summary>Returns the initial value of a variable, or the expression itself.</summary>
+    /// <summary>
+    /// If an expression refers to a local variable with an initializer, returns the initializer.
+    /// Otherwise, returns the expression. Conversions are removed in both cases.
+    /// </summary>
     public IOperation OriginOf(IOperation value) =>
         value.WithoutConversions() is ILocalReferenceOperation variable
         && _initializers.TryGetValue(variable.Local, out var initial)

@@ -39,8 +39,9 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     /// </summary>
     /// <param name="frame">Frame to send. It is serialized before the method returns.</param>
     /// <param name="isOneOfMany">
-    /// Whether other callers are likely to write soon. Sending then waits for expected writers and
-    /// for queued work of the thread pool, so that many frames need only one write.
+    /// Whether other callers are likely to write soon. Sending then waits for the tasks registered
+    /// with <see cref="Expect"/> and for queued thread-pool work, so that many frames need only one
+    /// write.
     /// </param>
     /// <returns>False if the frame exceeds the maximum length and was not sent.</returns>
     public bool Write(Frame frame, bool isOneOfMany = false)
@@ -101,13 +102,15 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     }
 
     /// <summary>
-    /// Registers a task that is about to resume and will probably write a frame. Frames that are sent
-    /// in batches wait for that task. Each call must be followed by a call to <see cref="Came"/>.
+    /// Registers a task that is about to resume and will probably write a frame. Frames written with
+    /// <c>isOneOfMany</c> are held back until the task calls <see cref="Came"/>. Call that method
+    /// once for each call of this method.
     /// </summary>
     public void Expect() => Interlocked.Increment(ref _expected);
 
     /// <summary>
-    /// Signals that an expected writer has resumed. The last one starts sending the waiting frames.
+    /// Signals that a task registered with <see cref="Expect"/> has resumed. When all registered
+    /// tasks have resumed, the queued frames are sent.
     /// </summary>
     public void Came()
     {
@@ -145,7 +148,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
         _filling.Advance(whole);
     }
 
-    /// <summary>Starts sending the frames that wait for expected writers.</summary>
+    /// <summary>Starts sending the frames that were held back by <see cref="Expect"/>.</summary>
     private void SendWaiting()
     {
         lock (_gate)

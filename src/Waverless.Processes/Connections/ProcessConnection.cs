@@ -12,7 +12,7 @@ namespace Waverless.Processes.Connections;
 /// </summary>
 internal sealed class ProcessConnection : IDisposable
 {
-    /// <summary>Frames are sent immediately while at most this number of calls are running.</summary>
+    /// <summary>Maximum number of running calls at which frames are sent without batching.</summary>
     private const int FewCalls = 4;
 
     private readonly ConcurrentDictionary<ulong, ProcessCall> _calls = new();
@@ -72,7 +72,7 @@ internal sealed class ProcessConnection : IDisposable
         TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUse));
 
     /// <summary>
-    /// Whether every running call belongs to a replaced app version and ignores its cancellation.
+    /// Whether calls are running, and all of them are cancelled calls of a replaced app version.
     /// </summary>
     public bool HasOnlyLeftOverCalls =>
         !_calls.IsEmpty && _calls.Values.All(call => call.IsLeftOver);

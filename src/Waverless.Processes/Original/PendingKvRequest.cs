@@ -12,8 +12,9 @@ namespace Waverless.Processes.Original;
 internal sealed record PendingKvRequest(int Task, ulong Call, KvRequest Request)
 {
     /// <summary>
-    /// Id of the last protocol request that was created for this library request. The answer to
-    /// that protocol request completes the library request.
+    /// Id of the last request that this request was translated to. One request of the original
+    /// library can become several requests of the current protocol, and the answer to the last one
+    /// completes it.
     /// </summary>
     public ulong LastId { get; set; }
 

@@ -19,9 +19,9 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Returns the revision of a partition if the partition still has the given epoch. The
-    /// statement updates the row, so it needs the same durability as a commit. This prevents a
-    /// former primary server from returning an outdated revision.
+    /// Returns the revision of a partition if the partition still has the given epoch. The statement
+    /// is an update, so PostgreSQL must make it as durable as a commit. A former primary server
+    /// therefore cannot return an outdated revision.
     /// </summary>
     public const string Confirm = """
         UPDATE wv_partition SET revision = revision WHERE id = $1 AND epoch = $2 RETURNING revision
@@ -94,8 +94,8 @@ internal static class LogStatements
 
     /// <summary>
     /// Starts a checkpoint and returns its number. If an earlier checkpoint lost its connection,
-    /// waits for that checkpoint's running statements. Its remaining statements then have no
-    /// effect, so they cannot overwrite newer records.
+    /// waits for that checkpoint's running statements. Later statements of the earlier checkpoint
+    /// have no effect, so they cannot overwrite newer records.
     /// </summary>
     public const string BeginCheckpoint = """
         UPDATE wv_partition SET checkpoint = checkpoint + 1 WHERE id = $1 AND epoch = $2

@@ -39,7 +39,8 @@ internal static class DatabaseFailure
     private static TransactionFailure? Of(PostgresException error) =>
         error.SqlState switch
         {
-            // The function was stopped at its deadline, or has set a timeout for the statement.
+            // Not a database failure: the function's deadline or its own statement timeout has
+            // expired.
             PostgresErrorCodes.QueryCanceled => null,
             PostgresErrorCodes.SerializationFailure
             or PostgresErrorCodes.DeadlockDetected

@@ -41,8 +41,8 @@ internal sealed class PartitionState
     public DeferredCounts Deferred { get; set; }
 
     /// <summary>
-    /// Cache of value headers, which saves reads during commits. Null if commits are applied before
-    /// earlier commits are stored.
+    /// Cache of value headers, which saves reads during commits. Null if the partition uses a shared
+    /// log, because a commit is then applied before earlier commits are stored.
     /// </summary>
     public KnownValues? Known { get; set; }
 

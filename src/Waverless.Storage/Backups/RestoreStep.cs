@@ -3,7 +3,7 @@ namespace Waverless.Storage.Backups;
 /// <summary>Steps of a restore. Tests simulate a crash after each step.</summary>
 internal enum RestoreStep
 {
-    /// <summary>Some files are copied.</summary>
+    /// <summary>Some of the backup's files have been copied.</summary>
     Copying,
 
     /// <summary>All files are copied and match the manifest.</summary>
@@ -15,10 +15,10 @@ internal enum RestoreStep
     /// <summary>The restore is committed: the next open uses the new store.</summary>
     Decided,
 
-    /// <summary>A part of the old store is moved away.</summary>
+    /// <summary>A part of the old store has been moved out of its folder.</summary>
     OldMoved,
 
-    /// <summary>A part of the new store is moved to its final folder.</summary>
+    /// <summary>A part of the new store has been moved to its final folder.</summary>
     NewMoved,
 
     /// <summary>

@@ -8,20 +8,21 @@ namespace Waverless.Storage.Engine;
 /// because data of a deleted partition stays in the files until they are compacted.
 /// </summary>
 /// <param name="Last">
-/// Highest number of a deleted partition. The numbers in use are stored with the partitions' names.
+/// Highest number among the deleted partitions. The numbers of existing partitions are stored with
+/// their names.
 /// </param>
 /// <param name="ReusedMax">
-/// Highest number that an earlier version may have issued twice. 0 if there is none.
+/// Highest number that an earlier Waverless version may have issued twice. 0 if there is none.
 /// </param>
 internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
 {
     private const int Bytes = 2 * sizeof(uint);
 
     /// <summary>
-    /// Reads which partition numbers a store has issued. Stores of earlier versions lack this record,
-    /// so it is created from the highest number in the store's files. If such a store was part of a
-    /// cluster, numbers up to that one may have been issued twice, because moved partitions are
-    /// deleted.
+    /// Reads which partition numbers a store has issued. A store written by an earlier Waverless
+    /// version lacks this record, so the record is created from the highest number in the store's
+    /// files. In a cluster, such a store may have reused numbers after it deleted partitions that
+    /// moved to other nodes.
     /// </summary>
     /// <param name="keyspace">The store.</param>
     /// <param name="highestInFiles">

@@ -5,8 +5,8 @@ using Waverless.Storage.Moves;
 namespace Waverless.Storage.Logs;
 
 /// <summary>
-/// Keys and deleted ranges that a partition has written since its last checkpoint, without the
-/// prefix of the partition. Thread-safe.
+/// Keys that were changed and ranges that were deleted in a partition since its last checkpoint. The
+/// keys do not include the partition's prefix. Thread-safe.
 /// </summary>
 internal sealed class ChangedKeys
 {
@@ -64,7 +64,9 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>Returns the keys in the order of the checkpoint's index.</summary>
+    /// <summary>
+    /// Returns the keys in byte order, which matches the index of the checkpoint table.
+    /// </summary>
     public IReadOnlyList<byte[]> InOrder()
     {
         lock (_gate)

@@ -25,13 +25,14 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     private TableLoad? _load;
     private bool _isInOrder = true;
 
-    // The previous key of the checkpoint, if the keys are in order.
+    // The last key that was read from the checkpoint. Valid only while the keys arrive in order.
     private byte[] _key = new byte[256];
     private int _keyBytes = MovedKeys.NumberBytes;
     private long _batchedBytes;
 
     /// <summary>
-    /// Keys that the log entries change. These changes are not in the checkpoint yet.
+    /// Keys that were changed by the imported log entries. The checkpoint does not contain these
+    /// changes yet.
     /// </summary>
     public ChangedKeys Changed { get; } = new();
 

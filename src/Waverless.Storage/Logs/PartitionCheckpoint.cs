@@ -31,8 +31,8 @@ internal sealed class PartitionCheckpoint(
     private volatile Task _running = Task.CompletedTask;
 
     /// <summary>
-    /// Marks the keys that were changed by the imported log entries for the next checkpoint. That
-    /// checkpoint deletes these entries, so it must contain their changes.
+    /// Includes the changes of imported log entries in the next checkpoint, because that checkpoint
+    /// deletes these entries.
     /// </summary>
     public void Adopt(LogImport loaded)
     {

@@ -29,18 +29,18 @@ internal sealed class LogScan
     /// <summary>File with the first damage that stops a replay. Null if there is none.</summary>
     public string? DamagedFile { get; private set; }
 
-    /// <summary>Offset of the damage in the file.</summary>
+    /// <summary>Offset of the first damage in <see cref="DamagedFile"/>.</summary>
     public long DamagedAt { get; private set; }
 
     /// <summary>
-    /// Whether changes are missing between the damage and the complete records after it.
+    /// Whether the log has a gap: changes are missing, but complete records follow them.
     /// </summary>
     public bool HasGap { get; private set; }
 
-    /// <summary>Number of commits after the gap.</summary>
+    /// <summary>Number of commits that follow the log's first gap and are therefore lost.</summary>
     public long LostCommits { get; private set; }
 
-    /// <summary>Newest revision after the gap for each partition number.</summary>
+    /// <summary>For each partition number, the newest revision after the log's first gap.</summary>
     public Dictionary<uint, ulong> LostRevisions { get; } = [];
 
     /// <summary>
@@ -67,7 +67,7 @@ internal sealed class LogScan
 
     /// <summary>Reads the log of a store that is not open.</summary>
     /// <param name="folder">Folder of the store.</param>
-    /// <param name="listsLost">Whether to determine the revisions after a gap.</param>
+    /// <param name="listsLost">Whether to collect the commits that are lost after a gap.</param>
     /// <exception cref="IOException">A file cannot be read.</exception>
     public static LogScan Read(string folder, bool listsLost)
     {
@@ -95,8 +95,9 @@ internal sealed class LogScan
         Highest = Math.Max(Highest, last);
         if (reader.DamagedAt is { } damagedAt)
         {
-            // If the damage comes before the first complete record, the lost changes may not be in
-            // the table files either. Treat this as a gap.
+            // Treat damage before the first complete record as a gap. No earlier sequence number
+            // shows whether changes are missing, and the damaged changes may not have been flushed to
+            // table files.
             HasGap |= Last == 0;
             Note(file, damagedAt);
             reader.ForgetDamage();

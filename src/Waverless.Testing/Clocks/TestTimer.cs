@@ -32,7 +32,7 @@ internal sealed class TestTimer : ITimer
     /// <summary>Whether the timer belongs to the node itself and not to the application.</summary>
     public bool IsOfNode { get; }
 
-    /// <summary>Whether a function has created the timer, for example with a delay.</summary>
+    /// <summary>Whether a function created the timer, for example to wait for a delay.</summary>
     public bool IsOfFunction { get; }
 
     /// <summary>
@@ -72,7 +72,7 @@ internal sealed class TestTimer : ITimer
             return;
         }
 
-        // Timers of the system support about 49 days. No test waits that long.
+        // System timers support intervals of up to about 49 days. No test waits that long.
         var longest = TimeSpan.FromDays(40);
         var period = Period > TimeSpan.Zero && Period < longest ? Period : Timeout.InfiniteTimeSpan;
         timer.Change(dueTime < longest ? dueTime : longest, period);

@@ -116,7 +116,7 @@ internal sealed class RunningProgram
         _current.Value = this;
         try
         {
-            // The same arguments as those of WebApplicationFactory.
+            // WebApplicationFactory passes the same arguments.
             string[] arguments =
             [
                 "--environment=Development",

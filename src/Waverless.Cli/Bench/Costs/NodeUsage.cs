@@ -4,8 +4,8 @@ using Waverless.Cli.Nodes;
 namespace Waverless.Cli.Bench.Costs;
 
 /// <summary>
-/// Reads the usage that the nodes of a cluster report. They report their CPU load, from which the
-/// processor time between two reads is calculated.
+/// Reads the CPU and memory usage that the nodes of a cluster report. The processor time between two
+/// reads is calculated from the reported CPU load.
 /// </summary>
 internal sealed class NodeUsage(NodeClient node, TimeProvider time) : IUsageSource
 {

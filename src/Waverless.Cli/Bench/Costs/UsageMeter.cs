@@ -1,6 +1,6 @@
 namespace Waverless.Cli.Bench.Costs;
 
-/// <summary>Measures the usage of nodes over a period by reading it at intervals.</summary>
+/// <summary>Measures the CPU and memory usage of nodes by sampling it over a period.</summary>
 internal sealed class UsageMeter(IUsageSource source, TimeProvider time)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);

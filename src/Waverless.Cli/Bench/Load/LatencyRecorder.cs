@@ -38,7 +38,7 @@ internal sealed class LatencyRecorder
     /// <summary>Latencies of successful calls.</summary>
     public LongHistogram Latencies { get; } = new(1, LongestLatency, 3);
 
-    /// <summary>Number of calls that were due in the window.</summary>
+    /// <summary>Number of calls that were due during the measurement.</summary>
     public long Calls { get; private set; }
 
     /// <summary>Number of failed calls, by reason.</summary>
@@ -47,10 +47,10 @@ internal sealed class LatencyRecorder
     /// <summary>Number of seconds that each element of <see cref="Points"/> covers.</summary>
     public int PointSeconds { get; }
 
-    /// <summary>Results over time, by the time when the calls were due.</summary>
+    /// <summary>Results as a time series. Calls are grouped by their due time.</summary>
     public IReadOnlyList<RecordedPoint> Points => _points;
 
-    /// <summary>Records a call. Calls that were due outside the window are ignored.</summary>
+    /// <summary>Records a call, unless it was due before or after the measurement.</summary>
     /// <param name="due">Timestamp at which the call should have been sent.</param>
     /// <param name="ended">Timestamp at which the call ended.</param>
     /// <param name="failure">Reason for the failure. Null if the call succeeded.</param>

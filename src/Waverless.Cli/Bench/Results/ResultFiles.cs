@@ -5,7 +5,7 @@ namespace Waverless.Cli.Bench.Results;
 /// <summary>Writes results as JSON and as an HTML page with the same name.</summary>
 internal static class ResultFiles
 {
-    /// <summary>Checks before a test runs that its results can be written.</summary>
+    /// <summary>Checks that the result file can be written. Called before a benchmark runs.</summary>
     /// <exception cref="ToolException">
     /// The file name is invalid, or the file is not a result file.
     /// </exception>

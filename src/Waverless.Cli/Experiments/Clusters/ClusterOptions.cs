@@ -60,7 +60,10 @@ internal sealed class ClusterOptions
 
     public IReadOnlyList<string> Schedulers { get; }
 
-    /// <summary>The given options, each after a space. Empty if none was given.</summary>
+    /// <summary>
+    /// The options that the user specified, as command-line text with a leading space. Empty if there
+    /// are none.
+    /// </summary>
     public string Arguments { get; }
 
     /// <summary>Creates the network and prints the method that is used to limit it.</summary>

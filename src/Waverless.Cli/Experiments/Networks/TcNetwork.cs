@@ -78,7 +78,10 @@ internal sealed class TcNetwork : ILimitedNetwork
             return long.Parse(fields[SentBytesField], CultureInfo.InvariantCulture);
         });
 
-    /// <remarks>The node serves HTTP on a Unix socket, which the tool can reach from outside.</remarks>
+    /// <remarks>
+    /// The node serves HTTP on a Unix socket, which the tool can reach from outside the node's
+    /// network namespace.
+    /// </remarks>
     public NodeSettings Attach(NodeSettings node) =>
         node with
         {

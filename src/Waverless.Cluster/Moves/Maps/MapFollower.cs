@@ -8,14 +8,14 @@ using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Keeps this node's map and its list of cluster nodes up to date with the metadata.
+/// Keeps this node's placement map and node list up to date with the cluster's metadata.
 /// </summary>
 /// <param name="store">The cluster's metadata.</param>
 /// <param name="homes">Receives each new map.</param>
 /// <param name="recovery">Restores maps that the metadata has lost.</param>
 /// <param name="entry">Puts the node into service.</param>
 /// <param name="bootId">Identifies this start of the node.</param>
-/// <param name="life">Restarts everything that follows the metadata.</param>
+/// <param name="life">Restarts all loops that watch the metadata.</param>
 /// <param name="time">The clock of the node.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class MapFollower(
@@ -38,7 +38,7 @@ internal sealed class MapFollower(
     >.Empty;
     private ulong _greeting;
 
-    // Epoch of the map in the metadata at the last check.
+    // Epoch of the placement map that the last check found in the cluster's metadata.
     private ulong _looked;
     private long _counted = time.GetTimestamp();
 
@@ -53,7 +53,8 @@ internal sealed class MapFollower(
     public ulong Greeting => Volatile.Read(ref _greeting);
 
     /// <summary>
-    /// Whether the node is in service and has read the map from the metadata since its start.
+    /// Whether the node is in service and has read the placement map from the cluster's metadata
+    /// since the node started.
     /// </summary>
     public bool IsSynced { get; private set; }
 
@@ -61,7 +62,8 @@ internal sealed class MapFollower(
     public ImmutableDictionary<NodeId, MemberEntry> Members => Volatile.Read(ref _members);
 
     /// <summary>
-    /// Completes when the map was read for the first time, or after <see cref="GiveUp"/>.
+    /// Completes when the placement map has been read for the first time, or after
+    /// <see cref="GiveUp"/>.
     /// </summary>
     public Task CaughtUp => _caughtUp.Task;
 
@@ -76,10 +78,10 @@ internal sealed class MapFollower(
     /// <summary>Nodes that must start before the first map of a new cluster is created.</summary>
     public ImmutableArray<NodeId> Awaited => recovery.Awaited;
 
-    /// <summary>Called after the map or the list of nodes may have changed.</summary>
+    /// <summary>Called after the placement map or the list of nodes may have changed.</summary>
     public Action Changed { get; set; } = static () => { };
 
-    /// <summary>Completes <see cref="CaughtUp"/> although the map was not read yet.</summary>
+    /// <summary>Completes <see cref="CaughtUp"/> without waiting for the placement map.</summary>
     public void GiveUp() => _caughtUp.TrySetResult();
 
     /// <summary>Follows the metadata until the token is cancelled.</summary>
@@ -121,8 +123,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Returns whether the metadata was rolled back to an older state, or whether this node still has not
-    /// received the map that the previous check found in the metadata.
+    /// Returns whether this node has missed changes to the cluster's metadata. True if the metadata
+    /// was rolled back, or if the node still lacks the placement map that the previous check found.
     /// </summary>
     private async Task<bool> HasLostChangesAsync(CancellationToken ct)
     {
@@ -162,8 +164,8 @@ internal sealed class MapFollower(
             entry.Mark();
             if (homes.Self == homes.Coordinator)
             {
-                // Restore the node records before the map is created, because nodes count as ready once
-                // they have the map.
+                // Restore the node records first, because a node counts as ready as soon as it has
+                // the placement map.
                 await entry.RestoreAsync(Members, isCoordinator: true, ct);
                 map = await recovery.CreateAsync(ct);
             }
@@ -216,8 +218,8 @@ internal sealed class MapFollower(
             return;
         }
 
-        // If the metadata had no map at startup, the map received now was either created for a new
-        // cluster or restored after a loss. If it was restored, this node was in service before.
+        // Determine whether this node has been in service before. If the metadata had no placement
+        // map at startup, the node has been in service unless the cluster is new.
         var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -258,9 +260,9 @@ internal sealed class MapFollower(
     {
         if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
         {
-            // The new map belongs to a different history than the current map. Adopting the new map
-            // is safe: either this node does not serve its old data, or the host has accepted the
-            // loss of that data.
+            // The two placement maps have different history ids, so their epochs cannot be compared.
+            // Adopting the new map is safe: either this node does not serve its old data, or the host
+            // has accepted the loss of that data.
             homes.Adopt(map);
         }
 

@@ -31,7 +31,7 @@ public enum AppRejectionCode
     /// </summary>
     ShareMissing,
 
-    /// <summary>The app requires more than this node allows.</summary>
+    /// <summary>The app exceeds a limit, such as the memory size or the number of functions.</summary>
     LimitExceeded,
 
     /// <summary>The manifest names a scheduler that does not exist in the cluster.</summary>

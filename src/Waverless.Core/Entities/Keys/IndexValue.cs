@@ -7,7 +7,7 @@ namespace Waverless.Entities.Keys;
 /// </summary>
 internal static class IndexValue
 {
-    /// <summary>Last byte of a value.</summary>
+    /// <summary>Byte that terminates an encoded value.</summary>
     public const byte End = (byte)'!';
 
     /// <summary>First byte of a value that is null.</summary>

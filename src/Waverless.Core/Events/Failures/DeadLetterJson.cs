@@ -105,7 +105,7 @@ internal static class DeadLetterJson
 
     private static void WriteTime(Utf8JsonWriter json, string name, long timeMs)
     {
-        // A stored number can be outside the range of dates.
+        // A stored timestamp can be outside the range of DateTimeOffset.
         var ms = Math.Clamp(timeMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
         json.WriteString(name, DateTimeOffset.FromUnixTimeMilliseconds(ms));
     }

@@ -59,7 +59,7 @@ public interface IDeadLetters
     /// <param name="query">Selects the dead letters.</param>
     /// <param name="ct">Stops the operation. Changes that were already committed remain.</param>
     /// <exception cref="StorageException">
-    /// The store rejected a change or failed. Some events may already run again.
+    /// The store rejected a change or failed. Some dead letters may already have been replayed.
     /// </exception>
     ValueTask<int> ReplayAllAsync(DeadLetterQuery query, CancellationToken ct = default);
 

@@ -51,10 +51,9 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     }
 
     /// <summary>
-    /// Returns the maximum delay for a rule that does not set one. This is the node's maximum
-    /// delay. If the rule sets its own number of attempts, the result is at most
-    /// <see cref="LongestDefault"/>, because the node's maximum delay is chosen for the node's
-    /// number of attempts.
+    /// Returns the node's maximum delay, for a retry rule that does not set one. That delay is chosen
+    /// to suit the node's number of attempts, so it is capped at <see cref="LongestDefault"/> if the
+    /// rule sets its own number of attempts.
     /// </summary>
     private TimeSpan Longest(RetryRule rule) =>
         rule.Attempts is not null && longest > LongestDefault ? LongestDefault : longest;

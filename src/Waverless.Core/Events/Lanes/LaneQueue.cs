@@ -19,7 +19,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     // Events that already hold their ordering key. They run first.
     private readonly Queue<PendingEvent> _next = new();
 
-    // Held ordering keys, each with the events that wait for it in order. Null if no event waits.
+    // Maps each ordering key that an event holds to the queue of events that wait for the key. The
+    // queue is null if no event waits.
     private readonly Dictionary<KvKey, PriorityQueue<PendingEvent, (ulong, int)>?> _held = [];
     private readonly int _blockedMax = Math.Max(1, memoryMax / 2);
     private readonly int _blockedOfKeyMax = Math.Max(1, memoryMax / 4);
@@ -29,7 +30,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     private long _readyBytes;
     private int _endedSinceCursor;
 
-    /// <summary>Number of ended events after which new cursors are written.</summary>
+    /// <summary>Number of ended events after which <see cref="AddCursors"/> must be called.</summary>
     public const int CursorEvery = 1_024;
 
     /// <summary>Number of events in memory that are waiting to run.</summary>
@@ -62,15 +63,17 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Number of events that already hold their ordering key.</summary>
     public int NextCount => _next.Count;
 
-    /// <summary>Number of ordering keys whose events were skipped.</summary>
+    /// <summary>Number of ordering keys with events that were left on disk to save memory.</summary>
     public int PassedCount => _passed.Count;
 
-    /// <summary>Whether there are events on disk and there is room for them.</summary>
+    /// <summary>Whether events wait on disk and this queue has room for them.</summary>
     public bool WantsRead =>
         _passed.HasWanted
         || (_frontier.IsSpilled && ReadyCount <= memoryMax / 4 && _readyBytes <= bytesMax / 4);
 
-    /// <summary>Whether the next read is for an ordering key whose events were skipped.</summary>
+    /// <summary>
+    /// Whether the next read loads events of one ordering key that earlier reads left on disk.
+    /// </summary>
     public bool WantsPassed => _passed.HasWanted;
 
     /// <summary>Maximum size of one read.</summary>
@@ -84,7 +87,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <returns>Whether the event was taken into memory.</returns>
     public bool Committed(PendingEvent pending)
     {
-        // If the event requests the key's old value, only the record on disk contains this value.
+        // Leave an event that needs the key's old value on disk, because only its stored record
+        // contains that value.
         var isWhole = (pending.Record.Flags & EventFlags.WantsOldValue) == 0;
         var hasRoom = Count < memoryMax && Bytes + pending.Bytes <= bytesMax;
         var isTaken = _frontier.TryAdvance(pending.Position, hasRoom && isWhole);
@@ -125,12 +129,14 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         _frontier.EndRead(page.Last, page.IsLast);
     }
 
-    /// <summary>Starts to read skipped events of an ordering key.</summary>
+    /// <summary>
+    /// Starts to read the events of one ordering key that earlier reads left on disk.
+    /// </summary>
     public SkippedKeyRead BeginPassedRead() => _passed.BeginRead(_frontier);
 
     /// <summary>
-    /// Ends a read of one ordering key's skipped events. Queues the key's events from the page
-    /// until there is no more room.
+    /// Ends a read that <see cref="BeginPassedRead"/> started. Queues the ordering key's events from
+    /// <paramref name="page"/> as long as this queue has room for them.
     /// </summary>
     public void EndPassedRead(in SkippedKeyRead read, in EventPage page)
     {
@@ -249,8 +255,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// </summary>
     public void FillWindow(List<PendingEvent> window, int eventsMax, bool onlyHeld)
     {
-        // Ordering keys of the events in this batch. Created lazily, when a candidate's key is already
-        // held, to check whether this batch is the holder.
+        // Ordering keys of the events in this batch, used to check whether the batch itself holds a
+        // key. Created on first use.
         HashSet<KvKey>? keys = null;
         TakeBehind(window, window[0], eventsMax);
         while (window.Count < eventsMax)
@@ -286,7 +292,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             _ready.Dequeue();
             if (!next!.IsOrdered || _held.TryAdd(next.OrderingKey, null))
             {
-                // The key was free, so no events wait for it.
+                // No event held the ordering key, so no other events are waiting for it.
                 (next.HoldsKey, next.IsBehind) = (true, false);
                 window.Add(next);
                 keys?.Add(next.OrderingKey);
@@ -349,7 +355,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         }
     }
 
-    /// <summary>Stops tracking a deleted event. Returns whether cursors must be written.</summary>
+    /// <summary>
+    /// Stops tracking a deleted event. Returns whether <see cref="AddCursors"/> must be called.
+    /// </summary>
     public bool Gone(PendingEvent pending)
     {
         if (

@@ -38,8 +38,8 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     }
 
     /// <summary>
-    /// Returns the lanes of a partition that have stored events. New events are queued after the
-    /// stored ones.
+    /// Returns the lane (event queue) of each function that has stored events in a partition. New
+    /// events are queued after the stored ones.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async Task<List<FunctionLane>> BeginAsync(

@@ -24,14 +24,15 @@ internal sealed record EventBounds
     public int LanePostponedMax { get; init; } = 65_536;
 
     /// <summary>
-    /// Maximum number of guest threads that functions with a typical run time of 50 ms or more can
-    /// hold at once. The remaining threads are free for short functions.
+    /// Maximum number of threads that slow synchronous functions can occupy at once. A function is
+    /// slow if it typically runs for 50 ms or more. The remaining threads are free for short
+    /// functions.
     /// </summary>
     public int LongDrainsMax { get; init; } = 192;
 
     /// <summary>
-    /// Maximum number of delayed messages per function and partition that are ready and have not
-    /// ended. Further messages wait on disk.
+    /// Maximum number of due delayed messages in memory per function and partition. Further messages
+    /// wait on disk.
     /// </summary>
     public int LaneDelayedMax { get; init; } = 4_096;
 

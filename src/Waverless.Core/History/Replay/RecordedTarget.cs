@@ -40,7 +40,9 @@ internal static class RecordedTarget
     private static string? Escape(string? path) =>
         path?.Replace("?", Escaped, StringComparison.Ordinal);
 
-    /// <summary>Returns the request that a message contains. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the HTTP request that is stored in the invocation's event. Null if there is none.
+    /// </summary>
     private static IncomingRequest? StoredIn(Invocation call) =>
         call.Event is { } record ? IncomingRequest.Of(record) : null;
 

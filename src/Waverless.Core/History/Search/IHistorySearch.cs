@@ -9,8 +9,8 @@ internal interface IHistorySearch
     /// </summary>
     bool MayBeIn(HistoryRange range);
 
-    /// <summary>Checks a record and stores it if it is a result.</summary>
+    /// <summary>Adds a record to the search results if it matches.</summary>
     /// <param name="record">Encoded record. Valid only during the call.</param>
-    /// <returns>False if the records written before this one cannot be results.</returns>
+    /// <returns>False if no record written before this one can be part of the results.</returns>
     bool Visit(ReadOnlySpan<byte> record);
 }

@@ -15,13 +15,13 @@ using Waverless.Transactions;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Runs one attempt of a function: provides its host, measures it, and commits its buffered writes.
-/// The caller handles admission, threads and retries.
+/// Runs one attempt of a function: provides an <see cref="InvocationHost"/>, measures the run, and
+/// commits the buffered writes. The caller handles admission, threads and retries.
 /// </summary>
 internal sealed class FunctionRunner
 {
-    // Invocation hosts are reused, except for functions that are .NET delegates. A delegate may keep
-    // a reference to its host after the call.
+    // An idle InvocationHost that this thread can reuse. The host of a .NET delegate is never reused,
+    // because the delegate may keep a reference to it after the call.
     [ThreadStatic]
     private static InvocationHost? t_idle;
 
@@ -287,7 +287,7 @@ internal sealed class FunctionRunner
         return ended;
     }
 
-    // A separate method, so that other invocations do not allocate a closure.
+    // A separate method, so that invocations without an injected fault do not allocate a closure.
     private static ValueTask<InvocationResult> RunWithFault(
         InvocationFault fault,
         DeployedFunction function,

@@ -24,13 +24,13 @@ internal static class IdempotencyScope
         Of(Call, function.Function, principal, key);
 
     /// <summary>
-    /// Returns the system key for a message. All functions and the host code of an app share one
-    /// principal.
+    /// Returns the system key for a message. Unless the message specifies a principal, the app's name
+    /// is the principal, so an app's functions and the host code share their idempotency keys.
     /// </summary>
     public static byte[] OfMessage(string principal, FunctionAddress target, string key) =>
         Of(Queued, target.Function, principal, key);
 
-    /// <summary>Returns the system key for a batch of host code.</summary>
+    /// <summary>Returns the system key for a batch that host code commits.</summary>
     public static byte[] OfBatch(string key) => Of(Batch, "", "", key);
 
     private static byte[] Of(char kind, string function, string principal, string key)

@@ -27,7 +27,8 @@ internal interface ISharedTransaction
     ValueTask<bool> CompleteAsync();
 
     /// <summary>
-    /// Commits the transaction on its own. Sets <see cref="Failure"/> if that fails.
+    /// Commits only the database transaction, without a commit to a partition. Sets
+    /// <see cref="Failure"/> if the commit fails.
     /// </summary>
     ValueTask CommitAsync();
 }

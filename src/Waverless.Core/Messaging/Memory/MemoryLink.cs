@@ -8,10 +8,10 @@ internal sealed class MemoryLink
     private TimeSpan _freeAt;
     private TimeSpan _lastPost;
 
-    /// <summary>Faults of this direction. Null to use the faults of the network.</summary>
+    /// <summary>Simulated faults of this link. Null to use the network's default faults.</summary>
     public LinkFaults? Faults { get; set; }
 
-    /// <summary>Whether this direction was cut, independently of <see cref="Faults"/>.</summary>
+    /// <summary>Whether this one-way link is cut, regardless of <see cref="Faults"/>.</summary>
     public bool IsCut { get; set; }
 
     /// <summary>

@@ -22,7 +22,7 @@ internal sealed class AppDemand
     /// <summary>Number of seconds since the app was last used or expected to be used.</summary>
     public double IdleSeconds { get; private set; }
 
-    /// <summary>Updates the demand with the runs since the last call.</summary>
+    /// <summary>Updates the demand from the app's runs since the previous update.</summary>
     public void Look(DeployedApp app, double seconds)
     {
         var busy = 0.0;

@@ -259,10 +259,11 @@ internal sealed partial class WorkflowTurn
             Data = Encoding.UTF8.GetBytes(WorkflowLimits.Cut(text)),
         };
 
-    /// <summary>The end of an attempt of a step.</summary>
+    /// <summary>The outcome of one attempt to run a step.</summary>
     /// <param name="Outcome">Result or error of the attempt.</param>
     /// <param name="Sql">
-    /// Services whose database transaction must be committed with the result. Null if there is none.
+    /// Service scope whose database transaction must be committed with the result. Null if there is
+    /// none.
     /// </param>
     private sealed record StepEnd(HistoryItem Outcome, StepScope? Sql = null);
 }

@@ -15,7 +15,8 @@ internal static class QueryValue
     public static bool TryParse<T>(string text, [MaybeNullWhen(false)] out T value)
         where T : IParsable<T>
     {
-        // By default, a time with an offset is converted to local time, which depends on the server.
+        // Convert a time with an offset to UTC. By default, DateTime would use the server's time
+        // zone.
         if (typeof(T) == typeof(DateTime))
         {
             var isTime = DateTime.TryParse(
