@@ -44,7 +44,7 @@ internal static class BenchCommand
 
     private static readonly Option<string?> Name = new("--name")
     {
-        Description = "The name of the run. Default: the function",
+        Description = "The name of the run. Default: the function's address",
         HelpName = "TEXT",
     };
 

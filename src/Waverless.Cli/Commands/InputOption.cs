@@ -11,7 +11,7 @@ internal static class InputOption
     public static Option<string?> File { get; } =
         new("--file")
         {
-            Description = "Use the content of this file instead. '-' is standard input",
+            Description = "Reads the data from this file. '-' is standard input",
             HelpName = "PATH",
         };
 

@@ -82,7 +82,7 @@ internal sealed class ClusterCertificates(string folder, string cluster, TimePro
             {
                 throw new ClusterSetupException(
                     $"There is no certificate in {folder}; expected {NodeFile} with the node's "
-                        + $"certificate and key, and {AuthorityFile} with the authority's."
+                        + $"certificate and key, and {AuthorityFile} with the authority's certificate."
                 );
             }
 
