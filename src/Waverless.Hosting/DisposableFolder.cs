@@ -18,7 +18,10 @@ internal static class DisposableFolder
             FileShare.None
         );
 
-    /// <summary>Deletes the marked folders that no process uses.</summary>
+    /// <summary>
+    /// Deletes the subfolders that were marked by <see cref="Claim"/> and that no process uses
+    /// anymore.
+    /// </summary>
     public static void DeleteAbandoned(string parent)
     {
         foreach (var folder in Directory.EnumerateDirectories(parent, Names))

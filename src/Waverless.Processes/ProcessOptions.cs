@@ -42,7 +42,8 @@ public sealed class ProcessOptions
     public long UnreadBytesMax { get; set; } = 256L << 20;
 
     /// <summary>
-    /// Maximum number of unanswered requests of a process. A process that sends more is killed.
+    /// Maximum number of unanswered requests that a process may have sent to the node. A process that
+    /// sends more is killed.
     /// </summary>
     /// <value>Default: 4,096. From 1 to 1,048,576.</value>
     public int RequestsMax { get; set; } = 4_096;
@@ -72,8 +73,8 @@ public sealed class ProcessOptions
     public bool Checkpoints { get; set; }
 
     /// <summary>
-    /// Maximum time for creating a checkpoint, and for restoring a process from it. After a
-    /// timeout, the app is always started normally.
+    /// Maximum time for creating a checkpoint, and for restoring a process from it. After a timeout,
+    /// the app's processes are started without a checkpoint.
     /// </summary>
     /// <value>Default: 15 s. From 100 ms to 1 h.</value>
     public TimeSpan CheckpointTimeout { get; set; } = TimeSpan.FromSeconds(15);
@@ -93,9 +94,8 @@ public sealed class ProcessOptions
     public IList<string> Standby { get; } = [];
 
     /// <summary>
-    /// Names of additional environment variables of the node that are passed on to processes.
-    /// <c>PATH</c>, <c>HOME</c>, <c>LANG</c>, <c>TZ</c> and <c>JAVA_HOME</c> are always passed on,
-    /// and all others are not.
+    /// Names of the node's environment variables that processes inherit, in addition to <c>PATH</c>,
+    /// <c>HOME</c>, <c>LANG</c>, <c>TZ</c> and <c>JAVA_HOME</c>. No other variables are inherited.
     /// </summary>
     /// <value>Default: none.</value>
     public IList<string> Environment { get; } = [];

@@ -30,7 +30,10 @@ public sealed class PostgresOptions
     /// <value>Default: <see cref="NodeRoles.All"/>.</value>
     public NodeRoles Roles { get; set; } = NodeRoles.All;
 
-    /// <summary>Share of the partitions, relative to other nodes. Greater than 0.</summary>
+    /// <summary>
+    /// Determines how many partitions this node owns, relative to the weights of the other nodes.
+    /// Must be greater than 0.
+    /// </summary>
     /// <value>Default: 1.</value>
     public double Weight { get; set; } = 1;
 

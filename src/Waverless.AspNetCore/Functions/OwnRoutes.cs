@@ -11,7 +11,7 @@ using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Functions;
 
-/// <summary>HTTP requests that start a function through an endpoint of its own.</summary>
+/// <summary>A route for which a function has its own HTTP endpoint.</summary>
 /// <param name="Function">Address of the function.</param>
 /// <param name="Trigger">Trigger with the method and the route.</param>
 /// <param name="Access">Authorization that requests need.</param>
@@ -28,7 +28,7 @@ internal sealed record OwnRoute(
     public IReadOnlyList<string> Methods { get; } =
         Trigger.Verb == HttpVerb.Get ? [HttpMethods.Get, HttpMethods.Head] : [Trigger.Method];
 
-    /// <summary>Matches the paths of requests without the constraints of the parameters.</summary>
+    /// <summary>Matches request paths against the route, ignoring parameter constraints.</summary>
     public TemplateMatcher Template =>
         field ??= new TemplateMatcher(TemplateParser.Parse(Path), new RouteValueDictionary());
 }
@@ -49,8 +49,9 @@ internal static class OwnRoutes
         ];
 
     /// <summary>
-    /// Returns the routes that match the path of a request, but not its method. Empty if a route also
-    /// supports the method, because in that case the route's constraints did not match.
+    /// Returns the routes that match a request's path but use other HTTP methods. Returns an empty
+    /// list if any route matches both the path and the method. Such a request has violated a route
+    /// constraint, and its method is not the cause of the failure.
     /// </summary>
     public static IReadOnlyCollection<OwnRoute> FindOthers(
         IEnumerable<OwnRoute> own,

@@ -58,7 +58,8 @@ internal sealed class QuickCaller : IQuickCaller
     /// </summary>
     public void Return()
     {
-        // Dispose waits for a running callback, which would otherwise cancel the next call.
+        // Dispose waits for a running callback to finish. Without this wait, the callback could
+        // cancel the next call that uses this instance.
         _gone.Dispose();
         _drained.Dispose();
         (_gone, _drained, _context, _isFollowed) = (default, default, null, 0);

@@ -5,9 +5,10 @@ using Microsoft.AspNetCore.Routing;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Serves the views of nodes. <c>GET .../{name}</c> returns the view with that name. <c>GET
-/// .../{name}/{id}</c> returns the view <c>{name}/detail</c> for the id, unless a view has the full
-/// path as its name.
+/// Serves the nodes' views, which are named queries of the management API. <c>GET .../{name}</c>
+/// returns the view with that name. <c>GET .../{name}/{id}</c> returns the view named
+/// <c>{name}/{id}</c> if it exists. Otherwise, the request passes the id to the view
+/// <c>{name}/detail</c>.
 /// </summary>
 internal sealed class ViewRoutes(NodeAccess node)
 {
@@ -43,8 +44,8 @@ internal sealed class ViewRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Returns the view for a path and the id in the path. The name is null if there is no such
-    /// view.
+    /// Extracts the view name and the optional item id from the request path. The name is null if the
+    /// view does not exist.
     /// </summary>
     private (string? Name, string? Id) Find(HttpContext context)
     {

@@ -154,8 +154,8 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Throws if the body is not valid JSON, so that the caller gets the error instead of the
-    /// workflow.
+    /// Throws if the body is not valid JSON. The request then fails immediately, and the workflow
+    /// never receives the invalid data.
     /// </summary>
     private static void DemandJson(ReadOnlySpan<byte> body)
     {

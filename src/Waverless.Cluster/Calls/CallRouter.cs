@@ -143,7 +143,8 @@ internal sealed class CallRouter(
                 && time.GetElapsedTime(began) < Min(TakeoverMax, request.Timeout)
             )
             {
-                // Another node takes over the partitions of a lost owner after a few seconds.
+                // If a partition's owner has failed, another node takes over within a few seconds.
+                // Wait and then retry.
                 try
                 {
                     await Task.Delay(OwnerRequestLimits.TakeoverPause, time, ct);
@@ -223,8 +224,9 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // If this node is allowed, a call that was already forwarded runs here. An RPC also stays on
-        // this node, unless other calls are already queued for the function here.
+        // If this node may run the function, a call that was already forwarded runs here. So does an
+        // RPC, unless the function is bound to a partition, has its own scheduler, or already has
+        // calls queued on this node.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

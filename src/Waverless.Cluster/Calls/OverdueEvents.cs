@@ -8,8 +8,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Keeps the outcomes of functions that this node runs for events of other nodes and that have
-/// exceeded their deadline. The node that owns the event requests the outcome later. Thread-safe.
+/// Stores the outcomes of invocations that have exceeded their deadline while processing another
+/// node's event. The node that owns the event requests the outcome later. Thread-safe.
 /// </summary>
 internal sealed class OverdueEvents(TimeProvider time)
 {

@@ -204,8 +204,8 @@ internal sealed class CatalogStore(IKvStore store)
         var into = new ArrayBufferWriter<byte>(PieceBytes);
         for (var piece = 0; ; piece++)
         {
-            // Checks whether each piece exists, because an interrupted upload has not stored the
-            // package's length.
+            // The number of pieces may be unknown, because an interrupted upload has not stored the
+            // package's length. Stop at the first missing piece.
             KvKey key = CatalogKeys.PieceOf(hash, piece);
             into.ResetWrittenCount();
             if (!(await store.GetAsync(key, into, ct)).Found)

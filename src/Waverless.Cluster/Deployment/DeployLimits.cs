@@ -8,7 +8,7 @@ internal static class DeployLimits
     /// </summary>
     public const int VersionsMax = 5;
 
-    /// <summary>Timeout of one phase for all nodes together.</summary>
+    /// <summary>Maximum time for all nodes to complete one phase of a deployment.</summary>
     public static readonly TimeSpan PhaseTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Time for which the acknowledgements of nodes are stored.</summary>

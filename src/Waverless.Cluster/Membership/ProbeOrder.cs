@@ -7,7 +7,9 @@ namespace Waverless.Cluster.Membership;
 /// </summary>
 internal sealed class ProbeOrder(MemberTable table, Random random)
 {
-    /// <summary>Number of successors on the hash ring that a node watches.</summary>
+    /// <summary>
+    /// Number of successors on the hash ring that a node probes more often than other nodes.
+    /// </summary>
     private const int Watched = 2;
 
     private readonly Queue<NodeId> _urgent = new();
@@ -18,7 +20,7 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
     /// <summary>Adds a new node to the current round.</summary>
     public void Add(NodeId node) => _round.Insert(random.Next(_next, _round.Count + 1), node);
 
-    /// <summary>Probes a node before the others.</summary>
+    /// <summary>Queues a node to be probed ahead of the regular order.</summary>
     public void Hurry(NodeId node)
     {
         if (!_urgent.Contains(node))

@@ -85,8 +85,8 @@ internal sealed class Prober(
         );
 
     /// <summary>
-    /// Responds to a ping. If the sender may have to refute this node's record of it, for example a
-    /// suspicion, the response contains that record.
+    /// Responds to a ping. If this node's member record of the sender is not alive or has a higher
+    /// boot number, the response includes the record, so that the sender can refute it.
     /// </summary>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(
@@ -249,8 +249,8 @@ internal sealed class Prober(
     }
 
     /// <summary>
-    /// Handles a probe without a response. If the nodes that were asked for indirect probes did not
-    /// respond either, this node is probably slow itself.
+    /// Handles a probe that got no response, and marks its target as suspected. If the nodes that
+    /// were asked to probe indirectly sent no reply at all, the local node is probably the slow one.
     /// </summary>
     private void Fail(TimeSpan now, Probe probe)
     {
@@ -323,7 +323,7 @@ internal sealed class Probe(ulong sequence, MemberRecord target, TimeSpan sentAt
 
     public TimeSpan SentAt => sentAt;
 
-    /// <summary>Time at which other nodes are asked to probe the node.</summary>
+    /// <summary>Time at which other nodes are asked to probe the target.</summary>
     public required TimeSpan IndirectAt { get; init; }
 
     /// <summary>Time at which the probe fails.</summary>

@@ -127,7 +127,7 @@ internal enum Failpoint
     /// <summary>A restore can no longer be cancelled, but no folder was moved.</summary>
     RestoreDecided,
 
-    /// <summary>A part of the old store was moved away.</summary>
+    /// <summary>During a restore, a folder of the old store was moved aside.</summary>
     RestoreOldMoved,
 
     /// <summary>A part of the restored store was moved to its final place.</summary>

@@ -5,7 +5,10 @@ using Waverless.Entities.Queries;
 
 namespace Waverless.Entities;
 
-/// <summary>An indexed property of an entity. The generated class <c>By</c> contains it.</summary>
+/// <summary>
+/// An indexed property of an entity. The entity's generated class <c>By</c> provides one instance for
+/// each indexed property.
+/// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 public abstract class EntityField<T>
     where T : class, IEntity<T>
@@ -44,14 +47,17 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         TValue value
     ) => Filter(field, Comparison.Equal, value);
 
-    /// <summary>Not supported, because an index cannot exclude a value.</summary>
+    /// <summary>Not supported, because an index cannot answer a "not equal" query.</summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The value.</param>
     [Obsolete("No index can exclude a value. Use < and > in two queries.", error: true)]
     public static EntityFilter<T> operator !=(EntityField<T, TValue> field, TValue value) =>
         throw new NotSupportedException("No index can exclude a value.");
 
-    /// <summary>Selects the entities with a smaller value. Null is never selected.</summary>
+    /// <summary>
+    /// Selects the entities whose property is less than the given value. Entities whose property is
+    /// null are never selected.
+    /// </summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The limit.</param>
     public static EntityFilter<T> operator <(
@@ -59,7 +65,7 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         TValue value
     ) => Filter(field, Comparison.Less, value);
 
-    /// <summary>Selects the entities with a larger value.</summary>
+    /// <summary>Selects the entities whose property is greater than the given value.</summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The limit.</param>
     public static EntityFilter<T> operator >(
@@ -67,7 +73,10 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         TValue value
     ) => Filter(field, Comparison.Greater, value);
 
-    /// <summary>Selects the entities with this or a smaller value. Null is never selected.</summary>
+    /// <summary>
+    /// Selects the entities whose property is less than or equal to the given value. Entities whose
+    /// property is null are never selected.
+    /// </summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The limit.</param>
     public static EntityFilter<T> operator <=(
@@ -75,7 +84,9 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         TValue value
     ) => Filter(field, Comparison.AtMost, value);
 
-    /// <summary>Selects the entities with this or a larger value.</summary>
+    /// <summary>
+    /// Selects the entities whose property is greater than or equal to the given value.
+    /// </summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The limit.</param>
     public static EntityFilter<T> operator >=(

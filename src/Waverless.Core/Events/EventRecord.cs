@@ -153,7 +153,8 @@ public sealed record EventRecord
     }
 
     /// <summary>
-    /// Returns whether an encoded record requests the value that the key had before the commit.
+    /// Returns whether an encoded event has the flag <see cref="EventFlags.WantsOldValue"/>. Such an
+    /// event needs the value that its key had before the commit.
     /// </summary>
     internal static bool AsksForOldValue(ReadOnlySpan<byte> encoded) =>
         encoded.Length > FlagsAt

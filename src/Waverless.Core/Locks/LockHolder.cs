@@ -100,7 +100,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public void BeginAgain() => _turn = NewTurn();
 
     /// <summary>
-    /// Marks a lock that another node granted as released. Returns false if this was already done.
+    /// Marks the lock as released. Used for locks that were granted by another node. Returns false if
+    /// the lock was already marked.
     /// </summary>
     public bool TryEnd() => Interlocked.Exchange(ref _isEnded, 1) == 0;
 

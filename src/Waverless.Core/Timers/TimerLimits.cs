@@ -17,7 +17,7 @@ internal static class TimerLimits
     /// </summary>
     public const int CatchUpMax = 1_000;
 
-    /// <summary>Maximum number of missed occurrences of a timer that are counted.</summary>
+    /// <summary>Upper limit for the reported number of occurrences that a timer has missed.</summary>
     public const int MissedCountMax = 100;
 
     /// <summary>Maximum number of events in a commit that fires timers.</summary>

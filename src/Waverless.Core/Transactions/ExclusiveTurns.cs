@@ -33,7 +33,10 @@ internal sealed class ExclusiveTurns
     /// <summary>Whether no run holds an exclusive turn or waits for one.</summary>
     public bool AreFree => Count == 0;
 
-    /// <summary>Whether a run holds the exclusive turn of a partition or waits for it.</summary>
+    /// <summary>
+    /// Returns whether any run holds or waits for a partition's exclusive turn, which blocks the
+    /// commits of other atomic functions.
+    /// </summary>
     public bool IsTaken(PartitionId partition)
     {
         lock (_lock)
@@ -123,8 +126,8 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Admits the first waiter if it requests the exclusive turn. Otherwise, admits all waiters that
-    /// are ahead of the first request for the turn.
+    /// Resumes waiters at the front of a queue. If the first waiter requests the exclusive turn, only
+    /// that waiter resumes. Otherwise, all waiters ahead of the first such request resume.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {

@@ -46,13 +46,16 @@ internal sealed class RequestArgument
             ? first.Value as string
             : null;
 
-    /// <summary>Returns whether the value can only be the payload.</summary>
+    /// <summary>Returns whether a parameter is marked <c>[FromBody]</c>.</summary>
     public static bool IsBody(IParameterSymbol parameter) => SourceOf(parameter) == "Body";
 
-    /// <summary>Returns whether the value is a service.</summary>
+    /// <summary>Returns whether a parameter is marked <c>[FromServices]</c>.</summary>
     public static bool IsService(IParameterSymbol parameter) => SourceOf(parameter) == "Services";
 
-    /// <summary>Returns whether the route or an attribute determines the value.</summary>
+    /// <summary>
+    /// Returns whether a parameter is bound to a part of the HTTP request other than the body, either
+    /// by an attribute or because the route contains its name.
+    /// </summary>
     public bool Contains(IParameterSymbol parameter) =>
         SourceOf(parameter) is { } source
             ? source is not ("Body" or "Services")

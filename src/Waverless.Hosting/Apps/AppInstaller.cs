@@ -134,8 +134,8 @@ internal sealed class AppInstaller(
     public void Dispose() => _turn.Dispose();
 
     /// <summary>
-    /// Installs a package. The caller must hold the installation lock. The package is stored before
-    /// it runs, but is marked as current only afterwards. After a crash, the node therefore restarts
+    /// Installs a package. The caller must hold the installation lock. The package is stored first,
+    /// then deployed, and only then marked as current. After a crash, the node therefore restarts
     /// with a version that has run before.
     /// </summary>
     private async Task<DeployedApp> InstallAsync(
@@ -144,7 +144,7 @@ internal sealed class AppInstaller(
         CancellationToken ct
     )
     {
-        // Reading the property creates the temporary folder of a node without a data folder.
+        // If the node has no data folder, reading this property creates a temporary one.
         _ = folders.Root;
         await packages.StoreAsync(package, ct);
         Failpoints.Pass(Failpoint.PackageStored);

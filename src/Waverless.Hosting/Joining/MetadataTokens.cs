@@ -16,7 +16,7 @@ namespace Waverless.Hosting.Joining;
 /// </summary>
 internal sealed class MetadataTokens(IKvStore metadata, TimeProvider time) : IJoinTokenStore
 {
-    /// <summary>Maximum number of stored tokens. No token is issued beyond this number.</summary>
+    /// <summary>Maximum number of stored tokens. At this limit, no new tokens are issued.</summary>
     public const int TokensMax = 1000;
 
     /// <summary>Time for which the record of an expired token is kept.</summary>

@@ -11,7 +11,9 @@ internal sealed class CpuShare(TimeProvider time)
     /// <summary>Time since the last call of <see cref="Take"/>.</summary>
     public TimeSpan Passed => time.GetElapsedTime(_askedAt);
 
-    /// <summary>Returns the mean share since the previous call.</summary>
+    /// <summary>
+    /// Returns the mean CPU usage of this process since the previous call, from 0 to 1.
+    /// </summary>
     public double Take()
     {
         var (now, used) = (time.GetTimestamp(), Environment.CpuUsage.TotalTime);

@@ -15,7 +15,10 @@ internal static class StartKey
 {
     private const int Chars = 16;
 
-    /// <summary>Environment variables with runtime options that affect an app's start files.</summary>
+    /// <summary>
+    /// Environment variables with runtime options. They affect the files that are cached to make an
+    /// app start faster.
+    /// </summary>
     private static readonly string[] _options =
     [
         "JAVA_TOOL_OPTIONS",
@@ -24,14 +27,16 @@ internal static class StartKey
         "NODE_OPTIONS",
     ];
 
-    /// <summary>Returns the cache key for the start files of an app version on this node.</summary>
+    /// <summary>
+    /// Returns the cache key for the files that make an app version start faster on this node.
+    /// </summary>
     /// <param name="version">Content hash of the package.</param>
     /// <param name="plan">Command that starts the app.</param>
     public static string Of(string version, StartPlan plan)
     {
         var text = new StringBuilder();
-        // A program that belongs to the app is covered by the version's hash, and its file time
-        // changes with each start of the node.
+        // Ignore the file stamp of a program inside the app's folder: the version's hash already
+        // covers the program, and its file time changes with each start of the node.
         var isOwn = plan.Program.StartsWith(plan.Folder, StringComparison.Ordinal);
         text.AppendLine(version).AppendLine(isOwn ? "" : FileStamp(plan.Program));
         text.AppendJoin('\n', plan.Arguments).AppendLine();
@@ -83,8 +88,8 @@ internal static class StartKey
     }
 
     /// <summary>
-    /// Returns the path of the JDK's class library for a <c>java</c> program. For other programs,
-    /// the file does not exist.
+    /// Returns the path of the JDK's class library, derived from the path of the <c>java</c>
+    /// executable. For any other executable, the returned path does not exist.
     /// </summary>
     private static string ModulesOf(string program)
     {

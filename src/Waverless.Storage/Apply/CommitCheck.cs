@@ -26,14 +26,14 @@ internal sealed class CommitCheck(
     public Usage? Quota { get; private set; }
 
     /// <summary>
-    /// Limits for the numbers of timers and delayed messages that the last checked commit
-    /// specifies. Null if it specifies none.
+    /// Maximum numbers of timers and delayed messages, as specified by the last checked commit. Null
+    /// if that commit specifies no limits.
     /// </summary>
     public DeferredCounts? DeferredMax { get; private set; }
 
     /// <summary>
-    /// Whether a commit that exceeds <see cref="DeferredMax"/> is rejected as if the disk were
-    /// full. True if the purpose of the limit is to protect disk space.
+    /// Whether <see cref="DeferredMax"/> exists to protect disk space. If true, a commit that exceeds
+    /// the limit is rejected as if the disk were full.
     /// </summary>
     public bool IsReserve { get; private set; }
 

@@ -275,8 +275,8 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>
-    /// Makes a batch delete all records that have the given partition number. The batch also records
-    /// that this number must not be issued again.
+    /// Adds operations to a batch that delete all records with the given partition number. Also
+    /// records in the batch that this number must not be issued again.
     /// </summary>
     private void DeleteAll(RecordBatch batch, uint number)
     {

@@ -57,8 +57,8 @@ internal static class JoinMessages
     }
 
     /// <summary>
-    /// Computes the proof that the sender has a token. The proof is valid only for this server
-    /// certificate and signing request.
+    /// Computes the proof that the sender has a join token. The proof is valid only for the given
+    /// server certificate and signing request.
     /// </summary>
     public static byte[] Proof(byte[] key, byte[] serverCertificate, byte[] signingRequest)
     {

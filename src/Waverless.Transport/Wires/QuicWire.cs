@@ -40,7 +40,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
         var listening = new QuicListenerOptions
         {
             ListenEndPoint = options.Listen,
-            // Also counts connections whose handshake has not completed.
+            // The QUIC listener's backlog includes connections whose handshake has not completed.
             ListenBacklog = options.Limits.HandshakesMax,
             ApplicationProtocols = [TlsRules.Protocol],
             ConnectionOptionsCallback = (_, _, _) => ValueTask.FromResult(ForServer()),

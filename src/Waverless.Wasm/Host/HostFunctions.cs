@@ -30,7 +30,10 @@ internal static class HostFunctions
     /// <summary>The functions. Native code identifies them by their index.</summary>
     internal static ImmutableArray<HostFunction> All { get; }
 
-    /// <summary>List of the functions for error messages about unknown imports.</summary>
+    /// <summary>
+    /// Names of the host functions, separated by commas. Used in error messages about unknown
+    /// imports.
+    /// </summary>
     internal static string Provided { get; } =
         string.Join(
             ", ",

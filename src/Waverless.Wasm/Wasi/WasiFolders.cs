@@ -8,7 +8,7 @@ namespace Waverless.Wasm.Wasi;
 /// <summary>WASI function that lists a folder of the app's files.</summary>
 internal static class WasiFolders
 {
-    /// <summary>Maximum number of entries in a folder that can be listed.</summary>
+    /// <summary>Maximum number of entries in a listed folder. Listing a larger folder fails.</summary>
     internal const int NamesMax = 10_000;
 
     private const int EntryBytes = 24;

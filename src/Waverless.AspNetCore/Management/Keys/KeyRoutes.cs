@@ -47,7 +47,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         await ProblemWriter.WriteAsync(context, StatusTable.UnknownKey, detail);
     }
 
-    /// <summary>Writes the current value of a key.</summary>
+    /// <summary>Writes the current value of a key to the HTTP response.</summary>
     private async Task AnswerAsync(HttpContext context, KeyPlace place, KvEntry entry)
     {
         var headers = context.Response.Headers;
@@ -147,7 +147,8 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
     }
 
     /// <summary>
-    /// Creates a batch that requires the revision in the request, if there is one.
+    /// Creates a batch. If the query has a <c>revision</c> parameter, the batch commits only if the
+    /// key has that revision.
     /// </summary>
     private static bool TryCondition(HttpContext context, KvKey key, out KvBatch batch)
     {

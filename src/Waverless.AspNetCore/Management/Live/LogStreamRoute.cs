@@ -65,7 +65,8 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
     }
 
     /// <summary>
-    /// Merges the positions of all nodes. Nodes that did not answer keep their previous position.
+    /// Merges two lists that contain a log position for each node. A node that is missing from the
+    /// new list keeps its previous position.
     /// </summary>
     private static string Join(string before, string now)
     {

@@ -12,7 +12,10 @@ namespace Waverless.AspNetCore.Management;
 /// </summary>
 internal static class KeyEffects
 {
-    /// <summary>Returns the functions that each revision has started.</summary>
+    /// <summary>
+    /// Returns the functions that a key's changes have triggered, grouped by the revision number of
+    /// the change.
+    /// </summary>
     public static async Task<ILookup<ulong, string>> FindAsync(
         NodeViews views,
         KeyPlace place,

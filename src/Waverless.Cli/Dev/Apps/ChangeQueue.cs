@@ -8,8 +8,8 @@ namespace Waverless.Cli.Dev.Apps;
 internal sealed class ChangeQueue
 {
     /// <summary>
-    /// Maximum number of quiet periods to wait for, because a file may change continuously, such as
-    /// a log.
+    /// Maximum number of times to wait for changes to stop. The limit is needed because some files,
+    /// such as logs, change continuously.
     /// </summary>
     private const int PausesMax = 5;
 

@@ -69,7 +69,7 @@ internal sealed class MapRecovery(
             var joined = own.IsStored ? PlacementMap.Join(map, own) : map;
             if (found.Map.History == 0 && homes.Self == homes.Coordinator)
             {
-                // The map was written by an older version of Waverless, which did not store a history id.
+                // Older versions of Waverless stored the map without a history id. Assign one now.
                 var history = joined.History == 0 ? newId() : joined.History;
                 joined = joined.At(joined.Epoch + 1, history);
             }

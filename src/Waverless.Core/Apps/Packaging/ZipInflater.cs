@@ -4,7 +4,8 @@ using System.Runtime.InteropServices;
 namespace Waverless.Apps.Packaging;
 
 /// <summary>
-/// Decompresses zip entries. Stops with an error as soon as an entry exceeds its size or a limit.
+/// Decompresses zip entries. Stops with an error as soon as an entry exceeds its declared size or a
+/// limit.
 /// </summary>
 internal static class ZipInflater
 {

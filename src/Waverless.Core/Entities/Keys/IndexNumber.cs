@@ -30,7 +30,9 @@ internal static class IndexNumber
     public static void Write(KeyBuffer into, long value) =>
         Write(into, value < 0 ? (UInt128)(-(Int128)value) : (UInt128)value, 0, value < 0);
 
-    /// <summary>Encodes the bits of a number. NaN comes first, as in .NET.</summary>
+    /// <summary>
+    /// Encodes a floating-point number so that its bytes sort by value. NaN sorts first, as in .NET.
+    /// </summary>
     public static void Write(KeyBuffer into, double value)
     {
         // Adding zero changes -0.0 to 0.0, so that these two equal values get the same encoding.

@@ -18,8 +18,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     // Sizes of the messages that were passed to the lane and whose records are not deleted yet.
     private readonly Dictionary<(ulong Revision, int Ordinal), int> _handed = [];
 
-    // Messages that were committed during a read and are already due. The page that is being read
-    // may not contain them.
+    // Messages that were committed, and were already due, while a page of messages was being read
+    // from disk. That page may not contain them.
     private readonly List<PendingEvent> _arrived = [];
     private readonly int _handedMax = parts.Bounds.LaneDelayedMax;
     private readonly int _bytesMax = parts.Bounds.LaneBytesMax;
@@ -34,7 +34,9 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     private bool _isFull;
     private bool _disposed;
 
-    /// <summary>Number of messages that are ready and have not ended.</summary>
+    /// <summary>
+    /// Number of due messages that were passed to the lane and are not completely processed yet.
+    /// </summary>
     public int Count
     {
         get
@@ -329,7 +331,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         if (due.Count > 0)
         {
-            // Delayed messages are not counted until they are due.
+            // Delayed messages count toward the node's backlog only once they are due.
             inbox.Count(due.Count);
             lane.Arrived(due);
         }

@@ -3,9 +3,10 @@ using Waverless.Concurrency;
 namespace Waverless.Events;
 
 /// <summary>
-/// Allows the same code to run on guest threads and on the scheduler. With a <see cref="ThreadWaiter"/>,
-/// <c>On</c> blocks until the task has completed, so that the caller continues on the same guest thread.
-/// If the waiter is null, <c>On</c> returns the task for the caller to await.
+/// Provides the extension method <c>On</c>, which lets the same code run on guest threads and on the
+/// scheduler. With a <see cref="ThreadWaiter"/>, the method blocks until a task has completed, so
+/// that the caller continues on the same guest thread. If the waiter is null, the method returns the
+/// task for the caller to await.
 /// </summary>
 internal static class WaiterExtensions
 {

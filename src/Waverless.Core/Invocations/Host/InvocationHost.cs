@@ -10,7 +10,10 @@ using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
-/// <summary>The host of an invocation. Reused by other invocations after it is closed.</summary>
+/// <summary>
+/// Provides a running function with access to keys, locks, calls and logging. After an instance is
+/// closed, other invocations reuse it.
+/// </summary>
 internal sealed partial class InvocationHost(FunctionRunner runner)
     : IInvocationHost,
         ICooperativeHost
@@ -27,12 +30,13 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     private bool _isCold;
     private bool _hasWaited;
 
-    // Index within the batch of the event that _ownKey belongs to.
+    // When the function processes a batch of events: index of the event for which _ownKey was
+    // created.
     private int _begun;
     private TraceRef _trace;
     private Activity? _activity;
 
-    // Activity for log lines that arrive on a thread without a current activity.
+    // Tracing activity that is made current while a log line is written, if the thread has none.
     private Activity? _around;
 
     public FunctionRunner Runner => runner;

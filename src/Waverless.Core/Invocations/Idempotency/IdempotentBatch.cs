@@ -40,8 +40,8 @@ internal static class IdempotentBatch
         var mark = commit.Mark();
         try
         {
-            // Search for an earlier commit first. Otherwise, a repeated batch could fail because
-            // its first commit has changed the keys that its conditions check.
+            // First check whether this batch was already committed. Otherwise, a repeated batch could
+            // fail because its first commit has changed the keys that its conditions check.
             if (await FindAsync(commits, home, recordKey, fingerprint, ct) is { } before)
             {
                 return before;

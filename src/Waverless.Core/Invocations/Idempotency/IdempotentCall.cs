@@ -33,8 +33,8 @@ internal sealed class IdempotentCall(
     public PayloadFingerprint Fingerprint { get; } = fingerprint;
 
     /// <summary>
-    /// Adds the record to a commit, and the condition that no record exists. The condition is the
-    /// last one in the commit.
+    /// Adds the call's idempotency record to a commit. Also adds, as the commit's last condition,
+    /// that this record does not exist yet.
     /// </summary>
     public void AddTo(Commit commit, in InvocationResult result, KvLimits limits)
     {

@@ -204,8 +204,8 @@ public sealed class KvBlobWriter : IAsyncDisposable
         var commit = new Commit();
         if (_hasOwner)
         {
-            // Fail the commit if the blob was deleted in the meantime, because its earlier chunks are then
-            // lost.
+            // If the blob was deleted in the meantime, its earlier chunks are lost, so the commit
+            // must fail.
             commit.RequirePresent(BlobKeys.Owner(_id.Span), KeyArea.System);
         }
 

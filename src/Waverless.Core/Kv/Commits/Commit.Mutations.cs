@@ -113,7 +113,7 @@ public sealed partial class Commit
         WriteCount();
     }
 
-    /// <summary>Adds a condition or mutation that was read from another commit.</summary>
+    /// <summary>Copies a condition or mutation from another commit to this commit.</summary>
     internal void Repeat(in CommitOperation operation)
     {
         switch (operation.Tag)

@@ -51,7 +51,7 @@ internal sealed class KvMetrics
     /// <summary>Records a completed read of a value.</summary>
     public void Got(string app, long began, int bytes) => Read(app, "get", began, bytes);
 
-    /// <summary>Records a read of a value when it completes.</summary>
+    /// <summary>Records the metrics of a pending read when the read completes.</summary>
     public ValueTask<KvRead> Watch(string app, long began, ValueTask<KvRead> reading)
     {
         if (began == 0)

@@ -20,7 +20,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     public const double LikelyShare = 0.5;
 
     /// <summary>
-    /// Minimum number of runs of a function before the apps that it triggers are predicted.
+    /// Number of runs that a function needs before this table predicts which apps it will trigger.
     /// </summary>
     private const float RunsMin = 3;
 
@@ -49,8 +49,8 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         Of(HashOf(function), FrozenHash.Of(function.App));
 
     /// <summary>
-    /// Returns the statistics of a whole app, which contain its cold starts, or null if the table
-    /// is full.
+    /// Returns the app-level statistics, in which cold starts are recorded. Null if the table is
+    /// full.
     /// </summary>
     public FunctionProfile? OfApp(string app)
     {
@@ -58,7 +58,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         return Of(hash, hash);
     }
 
-    /// <summary>Records a completed invocation.</summary>
+    /// <summary>Adds a completed invocation to the statistics of its function.</summary>
     public void Ended(in InvocationEnd end)
     {
         // The duration of an HTTP exchange depends on the client and not on the function.
@@ -92,7 +92,9 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     public bool TryFind(ulong hash, [NotNullWhen(true)] out FunctionProfile? profile) =>
         _profiles.TryGetValue(hash, out profile);
 
-    /// <summary>Returns the properties of a function for a scheduler.</summary>
+    /// <summary>
+    /// Returns the estimates that a scheduler needs for a function, such as its mean run time.
+    /// </summary>
     public FunctionCharacter CharacterOf(FunctionAddress function, bool isStateless)
     {
         var means = _profiles.TryGetValue(HashOf(function), out var profile)
@@ -194,7 +196,10 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         }
     }
 
-    /// <summary>Keeps the statistics of an app as long as those of its functions.</summary>
+    /// <summary>
+    /// Updates the last-seen time of a function's app, so that the app's statistics do not expire
+    /// before the function's statistics.
+    /// </summary>
     private void KeepApp(FunctionProfile profile)
     {
         if (_profiles.TryGetValue(profile.App, out var app))
@@ -210,7 +215,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     }
 
     /// <summary>
-    /// Returns the mean over all functions or apps, which all have the same weight.
+    /// Returns the unweighted mean of a measure over all functions or apps, in milliseconds.
     /// </summary>
     private float MeanMs(Measure measure)
     {

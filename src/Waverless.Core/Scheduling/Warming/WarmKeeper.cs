@@ -23,7 +23,7 @@ internal sealed class WarmKeeper(
     private int _warming;
 
     /// <summary>
-    /// Whether an app is warm or in use, so that <see cref="Look"/> must be called again.
+    /// Whether any app is warm or in use. If true, <see cref="Look"/> must be called again.
     /// </summary>
     public bool HasWork { get; private set; }
 
@@ -36,7 +36,8 @@ internal sealed class WarmKeeper(
     public int Instances => catalog.Current.Apps.Values.Sum(app => app.Warmth.Instances);
 
     /// <summary>
-    /// Measures the demand, plans the number of instances, starts missing ones and stops idle ones.
+    /// Measures the demand for each app and plans how many instances it needs. Then starts missing
+    /// instances and stops idle ones.
     /// </summary>
     public void Look()
     {

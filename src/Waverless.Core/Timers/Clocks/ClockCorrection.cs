@@ -20,8 +20,8 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
     private const long SoonMs = 1_000;
 
     /// <summary>
-    /// Time until which some timers wait, in Unix milliseconds, because they have already fired for
-    /// all earlier occurrences. 0 if no timer waits.
+    /// Latest time until which a timer is paused, in Unix milliseconds. A timer is paused if its
+    /// upcoming occurrences already fired while the clock was ahead. 0 if no timer is paused.
     /// </summary>
     public long WaitUntilMs { get; private set; }
 

@@ -7,7 +7,7 @@ namespace Waverless.Timers;
 /// when the stored times are corrected.
 /// </summary>
 /// <param name="FirstMs">
-/// The store time of the first of these commits, in Unix milliseconds.
+/// Time that the clock showed at the first of these commits, in Unix milliseconds.
 /// </param>
 /// <param name="LastMs">
 /// Latest time that the clock is known to have shown while it was ahead, in Unix milliseconds.

@@ -8,8 +8,8 @@ namespace Waverless.Timers;
 internal sealed class TimerSchedule
 {
     /// <summary>
-    /// Periods before the current time, in milliseconds, that are searched for the latest
-    /// occurrences. The shortest period is searched first.
+    /// How far to look back from the current time for a timer's latest occurrences, in milliseconds.
+    /// The shortest span is tried first.
     /// </summary>
     private static readonly long[] Spans =
     [

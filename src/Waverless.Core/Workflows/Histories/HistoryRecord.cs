@@ -19,14 +19,14 @@ internal sealed class HistoryRecord
     private readonly ArrayBufferWriter<byte> _bytes;
     private string? _cause;
 
-    /// <param name="isWaiting">Whether the items are inputs that the code has not received yet.</param>
+    /// <param name="isWaiting">Whether the items are inputs that the workflow has not received yet.</param>
     public HistoryRecord(bool isWaiting)
         : this(new ArrayBufferWriter<byte>(256)) =>
         _bytes.Write([Version, isWaiting ? (byte)1 : (byte)0]);
 
     private HistoryRecord(ArrayBufferWriter<byte> bytes) => _bytes = bytes;
 
-    /// <summary>Whether the items are inputs that the code has not received yet.</summary>
+    /// <summary>Whether the items are inputs that the workflow has not received yet.</summary>
     public bool IsWaiting => Bytes[1] != 0;
 
     public ReadOnlySpan<byte> Bytes => _bytes.WrittenSpan;

@@ -73,7 +73,8 @@ internal sealed class DeadlineSource : IDisposable
             return false;
         }
 
-        // A callback in progress sees the changed state and returns, so this wait is short.
+        // Dispose waits for a running callback. The wait is short, because the callback sees the
+        // changed state and returns.
         _callerGone.Dispose();
         return _source.TryReset();
     }
@@ -112,8 +113,8 @@ internal sealed class DeadlineSource : IDisposable
                 return;
             }
 
-            // If the next invocation has started in the meantime, the timer may have been set for
-            // the old deadline.
+            // If the next invocation has started in the meantime, this loop may have set the timer to
+            // the previous invocation's deadline. Repeat to correct the timer.
         } while (Volatile.Read(ref _state) != armed);
     }
 

@@ -65,8 +65,8 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
         }
         catch (Exception)
         {
-            // Either the time has passed, or the function threw. The caller gets the exception when
-            // it awaits the function.
+            // Either the wait timed out, or the function threw. The caller gets the function's
+            // exception when it awaits the function.
         }
 
         return running.IsCompleted;
