@@ -166,7 +166,7 @@ internal static class WorkflowsCommand
     {
         var reason = new Option<string?>("--reason")
         {
-            Description = "The text that the workflow shows as its error",
+            Description = "The error message of the terminated workflow",
             HelpName = "TEXT",
         };
         return new ToolCommand(

@@ -50,9 +50,9 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
     /// <summary>Not supported, because an index cannot answer a "not equal" query.</summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The value.</param>
-    [Obsolete("No index can exclude a value. Use < and > in two queries.", error: true)]
+    [Obsolete("Indexes do not support '!='. Use < and > in two queries.", error: true)]
     public static EntityFilter<T> operator !=(EntityField<T, TValue> field, TValue value) =>
-        throw new NotSupportedException("No index can exclude a value.");
+        throw new NotSupportedException("Indexes do not support '!='.");
 
     /// <summary>
     /// Selects the entities whose property is less than the given value. Entities whose property is

@@ -72,7 +72,7 @@ internal sealed class ModuleInspector
         InspectMemory(mustExport: abi == GuestAbi.Original);
         if (abi == GuestAbi.Original && bound.Any(function => function.TakesPayload))
         {
-            Expect(AllocateExport, Allocate, "functions with a payload need it");
+            Expect(AllocateExport, Allocate, "the node needs it to pass payloads");
         }
 
         var initializer = abi == GuestAbi.Original ? FindInitializer() : null;

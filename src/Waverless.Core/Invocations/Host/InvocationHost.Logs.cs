@@ -78,7 +78,7 @@ internal sealed partial class InvocationHost
         _lines.Add(new HistoryLine(MicrosSinceBegin, level, message));
     }
 
-    [SuppressMessage("Performance", "CA1873", Justification = "The message is already there.")]
+    [SuppressMessage("Performance", "CA1873", Justification = "The message is already formatted.")]
     [SuppressMessage("Usage", "CA2254", Justification = "The message is the function's own text.")]
     private void Write(ILogger logger, LogLevel level, string text) =>
         Invocations.Log.Function(logger, level, Call.Id, text);
