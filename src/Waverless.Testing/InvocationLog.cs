@@ -3,7 +3,7 @@ using Waverless.Apps;
 
 namespace Waverless.Testing;
 
-/// <summary>Invocations in the order in which they ended. Does not change later.</summary>
+/// <summary>An immutable list of invocations in the order in which they ended.</summary>
 public sealed class InvocationLog : IReadOnlyList<TestInvocation>
 {
     private readonly TestInvocation[] _invocations;

@@ -18,7 +18,8 @@ internal static class CascadeAnswer
     private const int DepthMax = 64;
 
     /// <summary>
-    /// Headers that describe the function's own body, which is only a part of this response.
+    /// Headers that describe the body of the function's response. That body is only one part of the
+    /// cascade response.
     /// </summary>
     private static readonly string[] _ofBody =
     [

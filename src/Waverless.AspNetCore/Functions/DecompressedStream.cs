@@ -7,11 +7,11 @@ namespace Waverless.AspNetCore.Functions;
 /// like all other errors while reading a body.
 /// </summary>
 /// <remarks>
-/// The decompressors of .NET treat the end of their input as the end of the data, even in the
-/// middle of a block. A complete Brotli or zlib stream contains its own end, so the decompressor
-/// asks for more bytes only if the body is truncated. A gzip body may consist of several members,
-/// so the decompressor always asks for more. After its last byte, this class therefore appends
-/// another member with known content: it is decompressed correctly only if the body was complete.
+/// The decompressors of .NET treat the end of their input as the end of the data, even in the middle of
+/// a block. A complete Brotli or zlib stream marks its own end, so the decompressor asks for more bytes
+/// only if the body is truncated. A gzip body may consist of several members, so the decompressor
+/// always asks for more. This class therefore appends a member with known content to a gzip body. That
+/// member is decompressed correctly only if the body was complete.
 /// </remarks>
 internal sealed class DecompressedStream : ReadStream
 {

@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Management;
 /// <summary>Writes the responses of the management API.</summary>
 internal static class ManagementAnswer
 {
-    /// <summary>Writes a JSON object, which must not be cached.</summary>
+    /// <summary>Writes a JSON object as the response, and disables caching of the response.</summary>
     public static Task WriteAsync(HttpContext context, Action<Utf8JsonWriter> write)
     {
         var body = new ArrayBufferWriter<byte>(1_024);

@@ -78,7 +78,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         await Task.WhenAny(done.Task, _process.Exited).WaitAsync(ct);
     }
 
-    /// <summary>Kills the process, like a crash.</summary>
+    /// <summary>Kills the process to simulate a crash.</summary>
     public Task KillAsync() => _process.KillAsync();
 
     /// <summary>Suspends the process. Its connections stay open.</summary>

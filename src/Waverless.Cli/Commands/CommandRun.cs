@@ -24,7 +24,8 @@ internal sealed class CommandRun : IDisposable
     public CommandOutput Output { get; }
 
     /// <summary>
-    /// Client for the node at the address in <c>--url</c>. It connects with the first request.
+    /// Client for the node at the address in <c>--url</c>. The client does not connect until the first
+    /// request is sent.
     /// </summary>
     /// <exception cref="ToolException">The address is invalid.</exception>
     public NodeClient Node => _node ??= new NodeClient(Url, Key);

@@ -6,17 +6,15 @@ namespace Waverless.Cli.Terminals;
 /// </summary>
 internal static class Phrases
 {
-    /// <summary>
-    /// Returns a number of failures. Any number above 0 has the tone <see cref="Tone.Bad"/>.
-    /// </summary>
+    /// <summary>Formats a failure count. Any count above 0 has the tone <see cref="Tone.Bad"/>.</summary>
     public static Phrase Failures(double? count) =>
         new(Units.Count(count), count > 0 ? Tone.Bad : Tone.Plain);
 
-    /// <summary>Returns the outcome of an invocation.</summary>
+    /// <summary>Formats the outcome of an invocation.</summary>
     public static Phrase Outcome(string? outcome) =>
         new(outcome, outcome is "completed" ? Tone.Good : Tone.Bad);
 
-    /// <summary>Returns the state of a node, an app or a check.</summary>
+    /// <summary>Formats the state of a node, an app or a check.</summary>
     public static Phrase State(string? state) =>
         new(
             state,

@@ -1,14 +1,14 @@
 namespace Waverless.Cluster.Moves;
 
-/// <summary>Keys in the cluster's metadata that moves use.</summary>
+/// <summary>Keys of the cluster metadata that are used to move shards between nodes.</summary>
 internal static class MoveKeys
 {
-    /// <summary>Key of the map, which contains the owner of each shard.</summary>
+    /// <summary>Key of the placement map, which contains the owner of each shard.</summary>
     public const string Map = "map";
 
     /// <summary>
-    /// Key that exists if the metadata was created together with the cluster. The key is missing if
-    /// the map was lost and the nodes restored the map.
+    /// Key that is written together with the first placement map of a new cluster. The key is missing
+    /// if the metadata was lost and the nodes have restored the placement map.
     /// </summary>
     public const string Founded = "founded";
 
@@ -21,9 +21,10 @@ internal static class MoveKeys
     public static string MemberOf(NodeId node) => MemberPrefix + node;
 
     /// <summary>
-    /// Returns the key of a node's registration. A move to or from the node succeeds only if this key
-    /// has not changed during the move. The node writes the key when it starts to follow the map, and
-    /// before it deletes partitions that an unfinished move could still assign to the node.
+    /// Returns the key of a node's registration. A shard move to or from the node succeeds only if this
+    /// key has not changed during the move. The node writes the key when it starts to watch the
+    /// placement map, and before it deletes partitions that an unfinished move could still assign to
+    /// the node.
     /// </summary>
     public static string GreetingOf(NodeId node) => "greeting/" + node;
 }

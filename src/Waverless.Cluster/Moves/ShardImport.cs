@@ -22,7 +22,10 @@ internal sealed class ShardImport(
     /// <summary>Timestamp of the last received message.</summary>
     public long Used { get; private set; } = now;
 
-    /// <summary>Whether all data has arrived. The import then waits for the new map.</summary>
+    /// <summary>
+    /// Whether all data has arrived. The import then waits for the placement map that assigns the
+    /// shards to this node.
+    /// </summary>
     public bool IsFinished { get; private set; }
 
     /// <summary>Returns whether a partition belongs to this import.</summary>

@@ -10,8 +10,8 @@ internal interface IHistoryStore : IDisposable
     long Bytes { get; }
 
     /// <summary>
-    /// Opens the existing records. Called when the node has exclusive access to its data folder.
-    /// Before that, records are neither stored nor read.
+    /// Opens the stored history. Called when the node has exclusive access to its data folder. Until
+    /// this method is called, records are neither stored nor read.
     /// </summary>
     void Open();
 

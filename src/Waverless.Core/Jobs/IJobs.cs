@@ -32,8 +32,8 @@ public interface IJobs
     );
 
     /// <summary>
-    /// Returns the id for a new job, which a batch enqueues together with data:
-    /// <see cref="KvBatch.EnqueueJob"/>.
+    /// Returns an id for a new job. Use the id with <see cref="KvBatch.EnqueueJob"/> to enqueue the job
+    /// in the same commit as other writes.
     /// </summary>
     /// <param name="function">Function of the job, as <c>app/function</c>.</param>
     /// <param name="options">The options with which the job will be enqueued.</param>

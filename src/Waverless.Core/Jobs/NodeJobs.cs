@@ -82,7 +82,8 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         }
         finally
         {
-            // Removes the job's signal. Other callers that wait for the job read its status and wait again.
+            // Remove the task that WhenChanged registered for the job. Other callers that await this
+            // task read the job's status and wait again.
             runs.Changed(parsed);
         }
 

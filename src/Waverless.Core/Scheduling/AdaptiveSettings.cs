@@ -43,8 +43,8 @@ internal sealed record AdaptiveSettings
 
     /// <summary>
     /// Multiplier for the waiting time on this node when this node owns the invocation's partition.
-    /// Waiting on the owner counts for more because it also delays other invocations, which would
-    /// cost more to run on another node.
+    /// Waiting on the owner has a higher weight, because it also delays other invocations that are more
+    /// expensive to move to another node.
     /// </summary>
     public float OwnWaitFactor { get; init; } = 8;
 
@@ -61,9 +61,9 @@ internal sealed record AdaptiveSettings
     public float ColdFactor { get; init; } = 4;
 
     /// <summary>
-    /// Controls how strongly an app stays on the same nodes. Each app ranks the nodes, and nodes with
-    /// a lower rank get a higher cost penalty. This value is the average penalty, as a multiple of
-    /// the app's cold start time.
+    /// Controls how strongly the scheduler prefers the same nodes for an app. Each app has an order of
+    /// preferred nodes, and nodes later in that order get a higher cost penalty. This value is the
+    /// average penalty, as a multiple of the app's cold start time.
     /// </summary>
     public float OrderFactor { get; init; } = 0.8f;
 

@@ -120,8 +120,8 @@ internal sealed class PartitionDeadlines : IDisposable
     }
 
     /// <summary>
-    /// Returns the wait time, rounded up to whole milliseconds. After a shorter wait, the deadline
-    /// would not have passed yet.
+    /// Returns the time to wait for a deadline. The time is rounded up to whole milliseconds, so that
+    /// the timer does not fire before the deadline.
     /// </summary>
     private TimeSpan WaitUntil(long dueMs)
     {

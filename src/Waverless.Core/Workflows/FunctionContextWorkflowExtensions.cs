@@ -11,8 +11,9 @@ using Waverless.Runtime;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Extension methods with which functions start workflows and send events to them. Both happen when the
-/// function's writes are committed. The function must declare the workflow's function with <c>Sends</c>.
+/// Extension methods that let a function start workflows and send events to them. These operations take
+/// effect when the function's writes are committed. The function must declare the workflow's function
+/// with <c>Sends</c>.
 /// </summary>
 public static class FunctionContextWorkflowExtensions
 {

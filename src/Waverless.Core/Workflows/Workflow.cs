@@ -60,7 +60,7 @@ public sealed record Workflow
     internal StepRange? Undone { get; init; }
 }
 
-/// <summary>Numbers of consecutive steps of a workflow.</summary>
+/// <summary>A range of consecutive step numbers in a workflow.</summary>
 /// <param name="First">Number of the first step. 0 for the start of the workflow.</param>
 /// <param name="Last">Number of the last step.</param>
 internal readonly record struct StepRange(long First, long Last);

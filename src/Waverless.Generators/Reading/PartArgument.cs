@@ -8,7 +8,7 @@ internal static class PartArgument
 {
     private const string Keys = "global::Waverless.Runtime.FunctionContextKeyExtensions";
 
-    /// <summary>Reads a parameter with the same name as a placeholder.</summary>
+    /// <summary>Reads a parameter that has the same name as a placeholder in a key pattern.</summary>
     /// <param name="parameter">The parameter.</param>
     /// <param name="isAlwaysThere">Whether all key patterns contain the placeholder.</param>
     /// <param name="why">

@@ -18,7 +18,7 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
     public JoinSettings? Join { get; init; }
 
     /// <summary>
-    /// Whether the host still has to join and therefore has no list of the other nodes.
+    /// Whether the host has not joined the cluster yet and therefore has no list of the other nodes.
     /// </summary>
     public bool IsStranger { get; init; }
 

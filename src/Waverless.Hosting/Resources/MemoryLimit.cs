@@ -11,7 +11,7 @@ internal static class MemoryLimit
 {
     private const string Mount = "/sys/fs/cgroup";
 
-    // Control groups version 1 use a number near 2^63 for "no limit".
+    // Version 1 of control groups uses a number near 2^63 for "no limit".
     private const long None = 1L << 60;
 
     // Read only once, when the process starts, because the node needs the limit four times a second. The

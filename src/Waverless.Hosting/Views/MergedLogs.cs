@@ -19,7 +19,8 @@ internal sealed class MergedLogs : IViewMerge
     public static MergedLogs Instance { get; } = new();
 
     /// <summary>
-    /// Returns whether a value of <c>since</c> is a position. Otherwise it is a time.
+    /// Returns whether the value of the query parameter <c>since</c> is a log position, such as
+    /// <c>1:17,2:4</c>, rather than a time.
     /// </summary>
     public static bool IsPosition(string? text) =>
         text?.All(c => char.IsAsciiDigit(c) || c is ':' or ',') == true;

@@ -28,7 +28,8 @@ internal sealed class CallRun(
     /// <summary>Sends the call, serves the function's requests and waits for the result.</summary>
     /// <param name="connection">Connection to the process.</param>
     /// <param name="item">
-    /// Event of a window that the call processes. Null if the call has no window.
+    /// Event to process if the invocation passes several events to the process one by one. Otherwise
+    /// null.
     /// </param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
     /// <exception cref="OperationCanceledException">

@@ -11,8 +11,8 @@ namespace Waverless.Processes.Checkpoints;
 internal sealed class StartFileProvider : IAsyncDisposable
 {
     /// <summary>
-    /// Interval at which the provider checks whether a process has completed a call. Also the first
-    /// delay before it requests files from the other nodes again.
+    /// Interval at which the provider checks whether a process has completed a call. This is also the
+    /// initial delay between two requests for start files from other nodes.
     /// </summary>
     private static readonly TimeSpan _look = TimeSpan.FromSeconds(1);
 
@@ -122,8 +122,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
         catch (Exception e)
             when (e is OperationCanceledException or IOException or UnauthorizedAccessException)
         {
-            // The app is being unloaded, or the disk has failed. Later starts work without the
-            // files.
+            // The app is being unloaded, or the disk has failed. Processes can still start without the
+            // prepared start files.
         }
     }
 
@@ -131,8 +131,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
         {
-            // canMake is set before files are requested from the other nodes, so that this node
-            // creates its own files only after a final check for shared files.
+            // Check this before asking the other nodes for start files. This node then creates its own
+            // files only if no other node had any after the recording was complete.
             var canMake = _hasLearned.Task.IsCompleted;
             if (_isThere = await _exchange.TryFetchAsync(_files, ct))
             {
@@ -155,7 +155,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
         }
     }
 
-    /// <summary>Looks for files that an earlier run of the node created.</summary>
+    /// <summary>Returns whether start files from an earlier run of the node exist.</summary>
     private bool Search()
     {
         try

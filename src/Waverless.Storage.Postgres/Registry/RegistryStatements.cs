@@ -3,7 +3,9 @@ namespace Waverless.Storage.Postgres.Registry;
 /// <summary>SQL of the cluster's registry.</summary>
 internal static class RegistryStatements
 {
-    /// <summary>Adds a node. Other nodes see it after its first renewal.</summary>
+    /// <summary>
+    /// Registers a node. Other nodes see the node after it has renewed its registration once.
+    /// </summary>
     public const string Add = """
         INSERT INTO wv_node
             (life, beat, present, ready, host, port, roles, weight, tags, url, seen)
@@ -47,7 +49,7 @@ internal static class RegistryStatements
         """;
 
     /// <summary>
-    /// Returns the owner of each shard. Returns no rows if the version of the owners is still $1.
+    /// Returns the owner of each shard. Returns no rows if the shard assignment still has version $1.
     /// </summary>
     public const string ReadShards = """
         SELECT node, epoch FROM wv_shard
@@ -61,8 +63,9 @@ internal static class RegistryStatements
         """;
 
     /// <summary>
-    /// Starts a change of shard owners and locks the version row, so that only one node changes
-    /// owners at a time. The short timeout releases the lock if that node hangs.
+    /// Starts a change of shard owners by incrementing the version in <c>wv_cluster</c>. This locks the
+    /// row, so only one node changes owners at a time. The short timeout releases the lock if that node
+    /// hangs.
     /// </summary>
     public const string BeginAssign = """
         SET LOCAL idle_in_transaction_session_timeout = '5s';

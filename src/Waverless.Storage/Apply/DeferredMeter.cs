@@ -24,8 +24,8 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     private DeferredCounts _change;
 
     /// <summary>
-    /// Checks a commit against its limits and stores the changes that it makes to the counts.
-    /// Returns null if the commit is allowed.
+    /// Checks whether a commit would exceed the partition's limits, and records how the commit changes
+    /// the counts. Returns null if the commit is allowed.
     /// </summary>
     public ApplyDecision? Decide(PartitionState state, Commit commit, CommitCheck check)
     {

@@ -7,9 +7,9 @@ using Waverless.Storage.Native;
 namespace Waverless.Storage.Backups;
 
 /// <summary>
-/// Gives a restored store its own identity. A new incarnation invalidates revisions, cursors and
-/// tokens issued after the backup. A gap in the revision numbers prevents plain numbers from
-/// repeating. All triggers are paused.
+/// Gives a restored store its own identity. A new incarnation invalidates revisions, cursors and tokens
+/// issued after the backup. Revision numbers jump ahead, so that they stay unique even without their
+/// incarnation. All triggers are paused.
 /// </summary>
 internal static class RestoreStamp
 {

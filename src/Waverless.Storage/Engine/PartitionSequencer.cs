@@ -162,8 +162,8 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     }
 
     /// <summary>
-    /// Marks the partition as idle. If more commits are waiting, a thread of the pool runs them, so
-    /// that the caller can return.
+    /// Marks the partition as idle if no commits are waiting. Otherwise, runs the waiting commits on a
+    /// thread pool thread, so that the caller can return.
     /// </summary>
     private void Release()
     {

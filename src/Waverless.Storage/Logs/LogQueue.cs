@@ -226,8 +226,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Reports the events of a commit group before the log has confirmed the group. Not all groups
-    /// allow this, and it is skipped while earlier groups still wait to report their events.
+    /// Reports the events of a commit group before the log has confirmed the group. Does nothing if the
+    /// group does not allow early reporting, or if earlier groups have not reported their events yet.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {
@@ -241,7 +241,8 @@ internal sealed class LogQueue(
             }
         }
 
-        // No other thread can be reporting events now, because all earlier groups have reported theirs.
+        // No other thread can be reporting events now, because the events of all earlier groups have
+        // been reported.
         announce(group);
         group.IsAnnounced = true;
         group.AnswerEarly();

@@ -20,7 +20,9 @@ internal sealed class PartitionLog
 
     /// <param name="context">The engine.</param>
     /// <param name="source">The shared log.</param>
-    /// <param name="head">The partition, as it was opened in the log.</param>
+    /// <param name="head">
+    /// State of the partition in the shared log when this node opened the partition.
+    /// </param>
     /// <param name="keys">Keys of the partition in the engine.</param>
     public PartitionLog(EngineContext context, LogSource source, LogHead head, PartitionKeys keys)
     {
@@ -81,9 +83,9 @@ internal sealed class PartitionLog
     }
 
     /// <summary>
-    /// Appends the records of a function's transaction to the log and then writes them to the
-    /// engine's copy. All earlier commits must be confirmed. No fsync is needed, because the copy is
-    /// discarded after a crash.
+    /// Appends the records of a function's transaction to the log and then writes them to the local
+    /// copy of the partition. All earlier commits must be confirmed. No fsync is needed, because the
+    /// local copy is discarded after a crash.
     /// </summary>
     public async ValueTask<WriteOutcome> WriteAsync(
         RecordBatch batch,

@@ -20,7 +20,9 @@ internal static class MovedKeys
     public static bool IsOfPartition(ReadOnlySpan<byte> rest) =>
         rest.Length > 0 && rest[0] is > (byte)KeySpace.Meta and <= (byte)KeySpace.Deferred;
 
-    /// <summary>Returns the complete key, which is used in the store.</summary>
+    /// <summary>
+    /// Returns a key in the form that the store uses: prefixed with the partition number.
+    /// </summary>
     public static byte[] Whole(uint number, ReadOnlySpan<byte> rest)
     {
         var key = new byte[NumberBytes + rest.Length];

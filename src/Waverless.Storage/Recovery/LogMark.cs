@@ -73,7 +73,7 @@ internal sealed class LogMark : IDisposable
         }
     }
 
-    /// <summary>Reads the file of a store that is not open.</summary>
+    /// <summary>Reads the marker file of a store that is not open.</summary>
     public static LogExtent Read(string file)
     {
         using var handle = File.OpenHandle(file);
@@ -191,8 +191,8 @@ internal sealed class LogMark : IDisposable
                     _logs = [.. LogScan.FilesOf(_folder).Select(LogScan.NumberOf).Take(LogsMax)];
                 }
 
-                // Record RocksDB's manifest as it was at the previous save, because that part has
-                // reached the disk by now.
+                // Record the length that RocksDB's manifest had at the previous save. Data up to that
+                // length has reached the disk by now, but newer data may not have.
                 var manifest = ManifestFile.Of(_folder);
                 _manifest = _manifest.Number == 0 ? manifest : _nextManifest;
                 _nextManifest = manifest;
@@ -213,7 +213,7 @@ internal sealed class LogMark : IDisposable
         }
     }
 
-    /// <summary>Writes the file.</summary>
+    /// <summary>Writes the marker file.</summary>
     private static void Write(
         SafeFileHandle file,
         Guid boot,
@@ -288,8 +288,8 @@ internal sealed class LogMark : IDisposable
 }
 
 /// <summary>
-/// Detects whether the operating system has restarted. Data that a killed process had written is
-/// lost only if the system has crashed since.
+/// Detects whether the operating system has restarted. Data that a killed process had written is lost
+/// only if the operating system crashed afterwards.
 /// </summary>
 internal static class SystemBoot
 {

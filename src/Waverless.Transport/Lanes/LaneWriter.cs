@@ -171,7 +171,9 @@ internal sealed class LaneWriter(WireChannel channel, Action<Exception> failed)
         }
     }
 
-    /// <summary>Returns all appended data. Null if there is none and the loop must wait.</summary>
+    /// <summary>
+    /// Removes and returns all appended data. Null if there is none and the write loop must wait.
+    /// </summary>
     private List<LaneBlock>? TryTake()
     {
         lock (_gate)
@@ -257,8 +259,8 @@ internal sealed class LaneBlock
 }
 
 /// <summary>
-/// Signal that wakes one waiting loop. The loop continues on the thread that calls
-/// <see cref="Set"/>, which may happen only once between two waits. Does not allocate.
+/// Signal that wakes one waiting loop. The loop continues on the thread that calls <see cref="Set"/>.
+/// Call <see cref="Set"/> at most once per wait. Does not allocate.
 /// </summary>
 internal sealed class LaneSignal : IValueTaskSource
 {

@@ -7,8 +7,8 @@ namespace Waverless.Wasm.Modules;
 
 /// <summary>
 /// Serializes a module's imports and exports, so that they can be cached with the compiled code.
-/// Reading them from the code takes a native call for each name and type. Numbers are little-endian.
-/// Strings and lists are preceded by their length.
+/// Without the cache, reading them takes a native call for each name and type. Numbers are
+/// little-endian. Strings and lists are preceded by their length.
 /// </summary>
 internal static class ModuleShapeCodec
 {

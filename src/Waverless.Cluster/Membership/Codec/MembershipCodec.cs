@@ -3,8 +3,9 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// Encodes and decodes a <see cref="MembershipMessage"/>: version (1), sequence, boot, subject,
-/// sender, news, loads. Numbers are LEB128. Texts are preceded by their length.
+/// Encodes and decodes a <see cref="MembershipMessage"/>. The format is the version (1 byte), the
+/// sequence number, the boot number, the subject's address, the sender's record, the updated member
+/// records and the load reports. Numbers are LEB128. Strings are preceded by their length.
 /// </summary>
 internal static class MembershipCodec
 {

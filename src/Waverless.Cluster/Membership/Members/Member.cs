@@ -4,7 +4,8 @@ namespace Waverless.Cluster.Membership;
 /// <param name="State">The state of the member.</param>
 /// <param name="Boot">The boot number of the member. It is higher after each restart.</param>
 /// <param name="Incarnation">
-/// The number of times the member has refuted a claim or changed its profile since its start.
+/// The number of times since its start that the member has changed its profile or refuted a report
+/// about its state.
 /// </param>
 /// <param name="Profile">The profile that the member has announced.</param>
 /// <param name="Since">

@@ -19,7 +19,9 @@ internal sealed class MemberEntry(MemberRecord record, TimeSpan now)
     /// <summary>Earliest time for the next ping outside of the regular probes.</summary>
     public TimeSpan TryAfter { get; set; }
 
-    /// <summary>Earliest time for the next exchange of views outside of the regular ones.</summary>
+    /// <summary>
+    /// Earliest time for the next unscheduled exchange of membership views with this member.
+    /// </summary>
     public TimeSpan ExchangeAfter { get; set; }
 
     public bool IsPresent => Record.IsPresent;

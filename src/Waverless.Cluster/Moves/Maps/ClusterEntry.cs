@@ -45,7 +45,8 @@ internal sealed class ClusterEntry(
         notes.Store == 0 && await store.GreetingOfAsync(self.Id, ct) != 0;
 
     /// <summary>
-    /// Marks the store as used by a node of a new cluster, before the first map exists.
+    /// Marks the store as used by a node of a new cluster. Called before the cluster has its first
+    /// placement map.
     /// </summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
     public void Mark()

@@ -69,9 +69,9 @@ internal sealed class CatalogSnapshot
     }
 
     /// <summary>
-    /// Creates the next snapshot. Only two groups of triggers can change: triggers on the keys of
-    /// the changed app, and triggers on keys of other apps that the old or the new version
-    /// declares.
+    /// Creates the snapshot that follows the change of one app. Only two groups of triggers can change:
+    /// triggers on that app's keys, and triggers that its old or new version declares on keys of other
+    /// apps.
     /// </summary>
     private CatalogSnapshot Next(
         Dictionary<string, DeployedApp> apps,

@@ -7,7 +7,9 @@ public sealed class ManifestException : AppRejectedException
 {
     /// <summary>Creates the exception for the manifest of an app.</summary>
     /// <param name="app">Name of the app. Null if unknown.</param>
-    /// <param name="errors">Errors in the order of the file. At least one is required.</param>
+    /// <param name="errors">
+    /// Errors in the order in which they appear in the manifest. At least one is required.
+    /// </param>
     public ManifestException(string? app, IReadOnlyCollection<ManifestError> errors)
         : base(app, AppRejectionCode.ManifestInvalid, errors.Select(error => error.ToString()))
     {
@@ -20,7 +22,7 @@ public sealed class ManifestException : AppRejectedException
         Errors = errors;
     }
 
-    /// <summary>Errors in the order of the file.</summary>
+    /// <summary>Errors in the order in which they appear in the file.</summary>
     public ImmutableArray<ManifestError> Errors { get; }
 
     /// <summary>Creates the exception for a file that lists the nodes of a cluster.</summary>

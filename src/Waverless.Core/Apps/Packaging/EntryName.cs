@@ -76,7 +76,7 @@ internal static class EntryName
 
             if (id == UnicodePathField && length > UnicodePathPrefixLength)
             {
-                // If the CRC differs, the name was changed after the field was written.
+                // If the CRC differs, the entry was renamed after its Unicode path field was written.
                 var crc = BinaryPrimitives.ReadUInt32LittleEndian(field[1..]);
                 return crc == Crc32.Compute(name)
                     ? TryUtf8(field[UnicodePathPrefixLength..length])

@@ -38,8 +38,8 @@ internal static class ManifestText
         Line(text, $"function {function.Name} rpc {function.Rpc}");
         Line(text, $"limits {function.Limits}");
         Line(text, $"modes {function.Instance} {function.Commit} {function.Isolation}");
-        // The Windows name of the zone is kept, so that the hashes of stored packages do not
-        // change.
+        // Use the Windows name of the timer's time zone if it is set, so that the hashes of stored
+        // packages do not change.
         var timer = function.Timer?.Describe(function.Timer.WindowsZone ?? function.Timer.Zone);
         Line(text, $"events {function.ValueAtEvent} {function.OnPoison} {timer}");
         Line(text, $"home {function.Home}");

@@ -6,15 +6,15 @@ internal enum Comparison
     /// <summary>The values are equal.</summary>
     Equal,
 
-    /// <summary>The property is smaller.</summary>
+    /// <summary>The property is less than the given value.</summary>
     Less,
 
-    /// <summary>The property is smaller or equal.</summary>
+    /// <summary>The property is less than or equal to the given value.</summary>
     AtMost,
 
-    /// <summary>The property is larger.</summary>
+    /// <summary>The property is greater than the given value.</summary>
     Greater,
 
-    /// <summary>The property is larger or equal.</summary>
+    /// <summary>The property is greater than or equal to the given value.</summary>
     AtLeast,
 }

@@ -4,9 +4,10 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Stored record that lists the complete indexes of an entity type and those being built. Every commit
-/// that changes an entity is conditional on the record's revision. A program that does not declare a
-/// listed index can therefore remove the index from the record before writes make the index stale.
+/// Stored record that lists the indexes of an entity type, both complete ones and those being built.
+/// Every commit that changes an entity requires the record to be unchanged. If the writing program does
+/// not declare a listed index, the commit also removes that index from the record, because the program
+/// cannot keep the index up to date.
 /// </summary>
 /// <param name="Revision">Revision of the record. Null if it does not exist.</param>
 /// <param name="Names">Names of the indexes. Those that are being built begin with <c>?</c>.</param>
@@ -30,7 +31,9 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     public static byte[] Encode(IEnumerable<string> names) =>
         Encoding.UTF8.GetBytes(string.Join('\n', names));
 
-    /// <summary>Returns the name of an index that is being built.</summary>
+    /// <summary>
+    /// Returns an index name with the prefix that marks the index as still being built.
+    /// </summary>
     public static string Unfinished(string index) => Building + index;
 
     /// <summary>Returns whether an index contains all entities.</summary>

@@ -94,7 +94,7 @@ internal sealed class DeadLetterKeeper : IDisposable
             }
         }
 
-        // The loaded dead letters may expire before the timer fires, so the timer is set again.
+        // Set the expiry timer again, because the loaded dead letters may expire before it fires.
         Interlocked.Exchange(ref _isArmed, 0);
         Arm();
     }

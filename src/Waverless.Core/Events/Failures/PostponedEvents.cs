@@ -28,7 +28,7 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     public bool HasRoomToRead =>
         _known.Count <= countMax - ReadMax.Events && Bytes <= bytesMax - ReadMax.Bytes;
 
-    /// <summary>Maximum size of one read.</summary>
+    /// <summary>Maximum number and total size of the events in one read from disk.</summary>
     public LaneReadLimit ReadMax { get; } =
         new(Math.Clamp(countMax / 4, 1, 1_024), Math.Max(1, bytesMax / 4));
 

@@ -41,8 +41,8 @@ internal sealed partial class LaneQueue
 
     private void BlockOrPass(PendingEvent pending)
     {
-        // Only ready events can be skipped, because the later read of skipped events scans only the
-        // records of ready events.
+        // Only events in the state Ready can be left on disk, because the scan that loads skipped
+        // events later reads no other state.
         if (pending.State != EventState.Ready || !MustPass(pending.OrderingKey))
         {
             Block(pending);

@@ -8,8 +8,9 @@ internal sealed partial class FunctionInvoker
     private const int MovesMax = 3;
 
     /// <summary>
-    /// Runs a function with a database transaction. Only the owner of the partition can commit the
-    /// transaction. If the partition moves meanwhile, the call runs again on the new owner.
+    /// Runs a function that uses a database transaction. Only the owner of the function's partition can
+    /// commit the transaction. If the partition moves during the call, the call runs again on the new
+    /// owner.
     /// </summary>
     private async ValueTask<InvocationResult> FollowAsync(
         ICallRouter router,

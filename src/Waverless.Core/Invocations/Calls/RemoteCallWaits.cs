@@ -41,8 +41,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     }
 
     /// <summary>
-    /// Searches the call chain of a remote caller for the innermost invocation that is waiting on this node.
-    /// Null if there is none.
+    /// Searches the call chain of a remote caller for the innermost invocation that runs on this node
+    /// and waits for a remote call. Null if there is none.
     /// </summary>
     public Invocation? FindBehind(in Caller caller)
     {

@@ -6,7 +6,7 @@ internal enum InvocationFault
     /// <summary>The invocation runs normally.</summary>
     None,
 
-    /// <summary>The function fails before it runs.</summary>
+    /// <summary>The invocation fails without running the function.</summary>
     Failure,
 
     /// <summary>

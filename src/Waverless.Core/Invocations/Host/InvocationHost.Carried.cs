@@ -7,9 +7,9 @@ namespace Waverless.Invocations;
 internal sealed partial class InvocationHost
 {
     /// <summary>
-    /// Value of the key that triggered the function, which the partition's owner sent with the event.
-    /// The value is discarded if the function first accesses other keys, takes a lock or calls a
-    /// function, because it may then be out of date.
+    /// Value of the triggering key, if the partition's owner sent the value with the event. The value
+    /// is discarded if the function accesses other keys, takes a lock or calls a function before
+    /// reading the value, because the value may then be out of date.
     /// </summary>
     private CarriedValue? Carried => _call.Claim?.Value;
 

@@ -13,8 +13,8 @@ internal sealed partial class InvocationHost : ITransactionHost
         Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
 
     /// <summary>
-    /// Whether the invocation depends on its partition, so that the database transaction must be part of
-    /// the partition's commit. If false, the database transaction is committed on its own.
+    /// Whether the invocation also needs a commit to its partition. If true, the database transaction
+    /// must be part of that commit. If false, the database transaction is committed on its own.
     /// </summary>
     private bool IsBoundToPartition =>
         _transaction is not null
@@ -42,7 +42,8 @@ internal sealed partial class InvocationHost : ITransactionHost
         (_shared, _release) = (transaction, release);
 
     /// <summary>
-    /// Ends an invocation that has a database transaction. Commits both, or rolls both back.
+    /// Ends an invocation that has a database transaction. The transaction and the invocation's writes
+    /// are committed together or rolled back together.
     /// </summary>
     private async ValueTask<FunctionOutcome> FinishSharedAsync(
         ISharedTransaction shared,

@@ -22,7 +22,8 @@ internal sealed class BlobCollector : IDisposable
     // Blobs that this node is writing. They can still become the value of a key.
     private readonly ConcurrentDictionary<KvKey, bool> _written = new();
 
-    // Partitions that are being checked, each with the number of requests since the check started.
+    // Partitions that are being checked, each with the number of checks that were requested. A request
+    // during a check causes another check.
     private readonly ConcurrentDictionary<PartitionId, int> _states = new();
 
     // Partitions in which other nodes may be writing blobs that have no lease on this node yet.

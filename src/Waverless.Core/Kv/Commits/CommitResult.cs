@@ -66,8 +66,8 @@ public enum CommitRejection
     Closed,
 
     /// <summary>
-    /// The target function of a message is not deployed, or it is not declared in the manifest.
-    /// This is an error in the caller's request.
+    /// The target function of a message is not deployed, or the manifests do not allow the
+    /// message. This is an error in the caller's request.
     /// </summary>
     NotDeliverable,
 

@@ -8,7 +8,7 @@ using Waverless.Jobs;
 
 namespace Waverless.Kv.Messages;
 
-/// <summary>Adds the events of messages to a commit.</summary>
+/// <summary>Converts messages to events and adds the events to a commit.</summary>
 internal readonly ref struct MessageAppender(
     CatalogSnapshot catalog,
     string app,

@@ -11,7 +11,7 @@ namespace Waverless.Messaging.Memory;
 /// <param name="scheduler">
 /// Runs the network's own work. It must not be the scheduler of a node.
 /// </param>
-/// <param name="random">Decides about faults. Only the network may use it.</param>
+/// <param name="random">Determines when faults occur. Only the network may use this generator.</param>
 internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, Random random)
 {
     private readonly Dictionary<(string Host, int Port), MemoryTransport> _listening = [];
@@ -28,7 +28,9 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
 
     public TaskScheduler Scheduler => scheduler;
 
-    /// <summary>Faults of connections that have no faults of their own.</summary>
+    /// <summary>
+    /// Default faults, for links that were not configured with <see cref="SetFaults"/>.
+    /// </summary>
     public LinkFaults Faults { get; set; } = LinkFaults.None;
 
     /// <summary>
@@ -66,7 +68,10 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
         MemoryTransportOptions? options = null
     ) => new(this, local, node, options ?? new MemoryTransportOptions());
 
-    /// <summary>Sets the faults of one direction. Null to use the faults of the network.</summary>
+    /// <summary>
+    /// Sets the faults for messages from one node to another. Null restores the default,
+    /// <see cref="Faults"/>.
+    /// </summary>
     public void SetFaults(NodeId from, NodeId to, LinkFaults? faults)
     {
         lock (Gate)
@@ -91,10 +96,10 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
         }
     }
 
-    /// <summary>Unblocks one direction.</summary>
+    /// <summary>Unblocks messages from one node to another.</summary>
     public void Heal(NodeId from, NodeId to) => SetCut(from, to, isCut: false);
 
-    /// <summary>Unblocks all directions. Other faults remain.</summary>
+    /// <summary>Unblocks messages between all nodes. Other faults remain.</summary>
     public void Heal()
     {
         lock (Gate)

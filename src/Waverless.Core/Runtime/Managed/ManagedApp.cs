@@ -214,7 +214,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
         catch (OperationCanceledException)
         {
-            // The function observed its token. The invocation has already ended.
+            // The function stopped because its token was cancelled. The invocation has already ended.
         }
         catch (Exception e)
         {

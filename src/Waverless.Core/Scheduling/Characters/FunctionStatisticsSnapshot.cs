@@ -17,6 +17,6 @@ internal sealed record FunctionStatisticsSnapshot
     /// <summary>Mean size of the payload in bytes.</summary>
     public float PayloadBytes { get; init; }
 
-    /// <summary>Number of recorded runs, in which older runs have less weight.</summary>
+    /// <summary>Weighted number of recorded runs. Older runs have less weight.</summary>
     public float Runs { get; init; }
 }

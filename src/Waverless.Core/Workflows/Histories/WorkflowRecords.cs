@@ -62,7 +62,7 @@ internal sealed class WorkflowRecords(string function, string id)
         commit.Put(KeyOf(function.Function, id), WorkflowJson.Write(status), KeyArea.System);
     }
 
-    /// <summary>Reads the records. Returns the items that the code has received.</summary>
+    /// <summary>Reads the records. Returns the items that the workflow's code has received.</summary>
     /// <exception cref="InvocationRefusedException">The history is damaged.</exception>
     public async ValueTask<List<HistoryItem>> LoadAsync(RecordReader store, CancellationToken ct)
     {
@@ -107,7 +107,7 @@ internal sealed class WorkflowRecords(string function, string id)
     /// </summary>
     public void Append(string cause, HistoryItem item) => Append(cause, item, isWaiting: false);
 
-    /// <summary>Adds an input that the code will receive later.</summary>
+    /// <summary>Adds an input that the workflow's code will receive later.</summary>
     public void AppendWaiting(string cause, HistoryItem input)
     {
         Append(cause, input, isWaiting: true);

@@ -63,8 +63,8 @@ internal sealed class WorkflowTimeline
     }
 
     /// <summary>
-    /// Marks the waiting steps as ended that are completed by an event or interrupted by a
-    /// cancellation.
+    /// Marks waiting steps as ended if the input is an event that completes them or a cancellation that
+    /// interrupts them.
     /// </summary>
     private void EndWaits(HistoryItem input)
     {

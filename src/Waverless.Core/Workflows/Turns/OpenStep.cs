@@ -4,7 +4,7 @@ namespace Waverless.Workflows;
 internal delegate Task<byte[]> StepCode(CancellationToken ct);
 
 /// <summary>A step that the code of a workflow has begun.</summary>
-/// <param name="item">The step in the history.</param>
+/// <param name="item">History item that records the start of the step.</param>
 internal sealed class OpenStep(HistoryItem item)
 {
     /// <summary>Error of a workflow that was cancelled.</summary>
@@ -36,7 +36,7 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Reason why the last event was ignored. Null if none was.</summary>
     public string? Ignored { get; private set; }
 
-    /// <summary>Number of inputs that the code had received when the step began.</summary>
+    /// <summary>Number of inputs that the workflow's code had received when the step began.</summary>
     public int After { get; set; }
 
     /// <summary>Number of failed attempts.</summary>
@@ -67,7 +67,7 @@ internal sealed class OpenStep(HistoryItem item)
     }
 
     /// <summary>
-    /// Resumes the code that awaits the step with an <see cref="OperationCanceledException"/>.
+    /// Ends the step, so that the code that awaits it gets an <see cref="OperationCanceledException"/>.
     /// </summary>
     public void Cancel() => _ended.TrySetException(new OperationCanceledException(CancelledText));
 

@@ -104,10 +104,13 @@ internal sealed partial class WorkflowTurn
         }
     }
 
-    /// <summary>Sends the message that ends a pause, a timeout or the delay of a retry.</summary>
+    /// <summary>
+    /// Sends the workflow a delayed message that arrives when a pause, a timeout or a retry delay has
+    /// elapsed.
+    /// </summary>
     private void EndPause(HistoryItem item)
     {
-        // The time of the item is in the future if the clock was set back.
+        // item.TimeMs is in the future if the clock was set back after the item was recorded.
         var leftMs = item.DueMs - Math.Max(NowMs, item.TimeMs);
         SendSelf(
             new WorkflowInput(WorkflowInputKind.Timer, item.Step),

@@ -4,7 +4,7 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Finds commits whose timestamps are too late because the clock was set to a future time. Reads the
+/// Finds commits that were timestamped while the clock was wrongly set to a future time. Reads the
 /// change log backwards.
 /// </summary>
 internal static class AheadSearch

@@ -1,9 +1,9 @@
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Allocates memory for the keys and values of one page. Small entries share an array, because
-/// allocating two arrays per entry would cost more than reading the entry. The shared arrays are
-/// small too, so that a reference to one entry does not keep a whole page in memory.
+/// Allocates memory for the keys and values in one page of scan results. Small entries share an array,
+/// because allocating two arrays per entry would cost more than reading the entry. The shared arrays
+/// are small too, so that a reference to one entry does not keep a whole page in memory.
 /// </summary>
 internal struct PageMemory
 {

@@ -79,7 +79,10 @@ internal sealed class RecordCount(IKeyspace keyspace)
         return this;
     }
 
-    /// <summary>Returns the ratio of the size of a range to the size of its counted part.</summary>
+    /// <summary>
+    /// Returns the size of a key range divided by the size of the part that was counted, which ends at
+    /// <paramref name="rest"/>.
+    /// </summary>
     private double Factor(byte[] from, byte[] rest, byte[] to)
     {
         var counted = keyspace.ApproximateBytes(from, rest);

@@ -19,8 +19,8 @@ internal static class PayloadStream
         CancellationToken ct
     )
     {
-        // Each part is consumed immediately. Otherwise, the writer of a pipe with a size limit
-        // would wait forever.
+        // Copy and consume the data of each read immediately. Otherwise, the writer of a pipe with a
+        // size limit would wait forever.
         var whole = new ArrayBufferWriter<byte>();
         while (true)
         {
