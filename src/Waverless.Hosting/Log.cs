@@ -85,7 +85,7 @@ internal static partial class Log
     [LoggerMessage(
         4031,
         LogLevel.Warning,
-        "The data folder is '{Folder}', since the host's content root is the root of the file "
+        "The data folder is '{Folder}', because the host's content root is the root of the file "
             + "system. Set Waverless:DataFolder (environment variable Waverless__DataFolder) to an "
             + "absolute path, or start the host in its own folder."
     )]

@@ -89,7 +89,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
         {
             if (!numbers.Add(number))
             {
-                _defects.Add($"{id}: another partition also has its number {number}");
+                _defects.Add($"{id}: another partition also has the number {number}");
             }
         }
 
@@ -113,7 +113,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
         if (cursor.MoveNext())
         {
             var number = System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(cursor.Key);
-            _defects.Add($"partition number {number} has records, but belongs to no partition");
+            _defects.Add($"partition number {number} has records, but is not assigned");
         }
     }
 

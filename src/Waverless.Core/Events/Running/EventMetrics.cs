@@ -138,7 +138,7 @@ internal sealed class EventMetrics
             WaverlessTelemetry.LongDrains,
             () => new[] { State("running", drains.Running), State("waiting", drains.Waiting) },
             "{drain}",
-            "Processing loops that use or wait for a thread to run long-running functions."
+            "Event queues of long-running functions that have a thread or wait for one."
         );
     }
 
