@@ -42,7 +42,10 @@ internal sealed class ClusterTriggerSwitch(
 
     private static ReadOnlySpan<byte> Running => "running"u8;
 
-    /// <summary>Key under which this node stores the revision of its last applied command.</summary>
+    /// <summary>
+    /// Key under which this node stores the revision of the last pause or resume command that it
+    /// applied.
+    /// </summary>
     private string Done => $"{Record}/{self}";
 
     /// <summary>Whether triggers are paused on this node.</summary>
@@ -54,7 +57,8 @@ internal sealed class ClusterTriggerSwitch(
     public bool IsClusterHeld => _isHeld && own.ArePaused;
 
     /// <summary>
-    /// Completes when the node has applied the last command, or after <see cref="GiveUp"/>.
+    /// Completes when the node has applied the last pause or resume command, or when
+    /// <see cref="GiveUp"/> is called.
     /// </summary>
     public Task CaughtUp => _caughtUp.Task;
 
@@ -69,7 +73,10 @@ internal sealed class ClusterTriggerSwitch(
     public async ValueTask ResumeAsync(CancellationToken ct = default) =>
         await ReachAsync(await SayAsync(false, ct), ct);
 
-    /// <summary>Stores a command for all nodes, and returns its revision in the metadata.</summary>
+    /// <summary>
+    /// Stores a pause or resume command for all nodes in the cluster's metadata. Returns the revision
+    /// of the command.
+    /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async ValueTask<ulong> SayAsync(bool paused, CancellationToken ct)
     {
@@ -100,8 +107,8 @@ internal sealed class ClusterTriggerSwitch(
     public Task RunAsync(CancellationToken ct) =>
         MetadataLoop.RunAsync(
             FollowAsync,
-            // Failures are not logged here. The catalog is in the same partition, and the code that
-            // follows the catalog logs them.
+            // Failures are not logged here. The loop that watches the catalog reads the same
+            // partition, and logs the same failures.
             static _ => { },
             DeployLimits.RetryPause,
             life,
@@ -122,8 +129,9 @@ internal sealed class ClusterTriggerSwitch(
                 await own.TurnAsync(isHeld, ct);
             }
 
-            // The confirmation is committed only if no newer command was stored. Commands that are
-            // stored afterwards are found by watching the metadata.
+            // Record that this node has applied the command. The write fails if a newer command was
+            // stored in the meantime. After a successful write, watch the metadata for the next
+            // command.
             if (await ConfirmAsync(said, ct) is { } position)
             {
                 _isHeld = isHeld;

@@ -99,8 +99,7 @@ internal sealed class NodeFolders : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A leftover folder does not fail the shutdown, because the operating system cleans up its
-            // temporary files.
+            // Only log the error. The operating system eventually deletes leftover temporary folders.
             Log.TemporaryLeft(_logger, e, _root);
         }
     }
@@ -126,7 +125,7 @@ internal sealed class NodeFolders : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The next write to the folder fails and reports the reason.
+            // The folder could not be created. The next write to it will fail and report the reason.
             if (!Interlocked.Exchange(ref _isMissing, true))
             {
                 Log.TemporaryMissing(_logger, e, _root);

@@ -10,9 +10,10 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// The body of a request to a function. Bytes that the server has already received are passed without
-/// a copy. Other bodies are streams, which are read after the node has accepted the call, up to the
-/// function's size limit. In a cluster, short bodies are read before the node accepts the call.
+/// The body of a request to a function. A body that the server has already received is passed without
+/// a copy. Any other body is a stream, which is read up to the function's size limit after the node
+/// has accepted the call. In a cluster, bodies of at most <see cref="BufferedBytesMax"/> bytes are
+/// read before the node accepts the call.
 /// </summary>
 internal readonly struct RequestBody
 {
@@ -38,7 +39,7 @@ internal readonly struct RequestBody
     /// <param name="kind">
     /// Kind of the instance that runs the function. Only <see cref="InstanceKind.Owned"/> instances
     /// read directly from the server's buffer, because they stop reading when the invocation ends.
-    /// Other kinds get a copy: a delegate, for example, may keep running after its deadline.
+    /// Other kinds get a copy, because they may keep running after the deadline, as delegates can.
     /// </param>
     public static RequestBody Open(HttpContext context, InstanceKind kind)
     {
@@ -86,7 +87,10 @@ internal readonly struct RequestBody
         return new RequestBody(Payload.From(copy, request.ContentType));
     }
 
-    /// <summary>Returns whether the body is short and has not been fully received.</summary>
+    /// <summary>
+    /// Returns whether the body is still a stream, has no content encoding, and has at most
+    /// <see cref="BufferedBytesMax"/> bytes.
+    /// </summary>
     public bool IsShortStream(HttpRequest request) =>
         Payload.Reader is not null
         && request.ContentLength <= BufferedBytesMax
@@ -162,8 +166,8 @@ internal readonly struct RequestBody
     }
 
     /// <summary>
-    /// Returns buffered bytes to the server. Call this only after the response was written, because
-    /// a function can return the same bytes that it received.
+    /// Releases the part of the web server's buffer that holds the body. Call this only after the
+    /// response was written, because a function can return the same bytes that it received.
     /// </summary>
     public void Release() => _reader?.AdvanceTo(_end);
 

@@ -16,8 +16,8 @@ internal static class CallLimits
     public const int BusyAt = 16;
 
     /// <summary>
-    /// Maximum number of nodes that are asked in turn to run an event. If none of them runs the
-    /// event, it waits.
+    /// Maximum number of nodes that are asked in turn to run an event. If none of these nodes runs
+    /// the event, the event waits.
     /// </summary>
     public const int EventNodesMax = 3;
 
@@ -45,8 +45,8 @@ internal static class CallLimits
     public static readonly TimeSpan OutcomeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Time without a response after which a node counts as lost, while the node is still running a
-    /// function after the function's deadline.
+    /// Maximum time without a response from a node that runs an overdue function (a function that is
+    /// past its deadline). After this time, the node counts as lost.
     /// </summary>
     public static readonly TimeSpan OutcomeSilenceMax = TimeSpan.FromMinutes(1);
 }

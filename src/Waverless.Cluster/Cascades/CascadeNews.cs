@@ -8,9 +8,9 @@ using Kind = Waverless.Cluster.Messages.Wire.CascadeNews.Types.Item.Types.Kind;
 namespace Waverless.Cluster.Cascades;
 
 /// <summary>
-/// Sends updates about cascades to the nodes where callers wait for them. A message contains many
-/// updates, and is repeated until the node acknowledges it. Updates for a node that does not
-/// respond are dropped, because its callers are lost too.
+/// Sends updates about cascades to the nodes on which callers wait for those cascades. A message
+/// contains many updates, and is repeated until the receiver acknowledges it. If the receiver does
+/// not respond, the updates are dropped, because the callers on a failed node no longer wait.
 /// </summary>
 internal sealed class CascadeNews(
     PeerClient peers,

@@ -93,6 +93,6 @@ internal readonly record struct ShardOwner(NodeId Node, long Epoch);
 
 /// <summary>A change of a shard's owner.</summary>
 /// <param name="Shard">Number of the shard.</param>
-/// <param name="Epoch">Epoch in which the new owner was determined.</param>
+/// <param name="Epoch">The shard's epoch at the time when the new owner was chosen.</param>
 /// <param name="To">The new owner.</param>
 internal readonly record struct ShardChange(int Shard, long Epoch, NodeId To);

@@ -6,14 +6,15 @@ namespace Waverless.Cluster.Messages;
 /// </summary>
 internal static class ClusterMessages
 {
-    /// <summary>Last number that is reserved for the membership protocol.</summary>
+    /// <summary>Highest message number that is reserved for the membership protocol.</summary>
     public const ushort MembershipLast = 15;
 
     /// <summary>Membership: checks whether a node is alive.</summary>
     public const ushort Ping = 1;
 
     /// <summary>
-    /// Membership: confirms that a node is alive. Sent by the node itself or by another one.
+    /// Membership: confirms that a pinged node is alive. Sent by the pinged node, or relayed by
+    /// another node.
     /// </summary>
     public const ushort Ack = 2;
 
@@ -25,7 +26,7 @@ internal static class ClusterMessages
     /// </summary>
     public const ushort Nack = 4;
 
-    /// <summary>Membership: contains only updates.</summary>
+    /// <summary>Membership: carries updates about members, and needs no reply.</summary>
     public const ushort Gossip = 5;
 
     /// <summary>

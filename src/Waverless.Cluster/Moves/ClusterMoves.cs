@@ -6,7 +6,8 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Manages the partitions of a node in a cluster: follows the map, and sends and receives shards.
+/// Manages the partitions of a node in a cluster: watches the placement map, and sends and receives
+/// shards.
 /// </summary>
 internal sealed class ClusterMoves
 {
@@ -69,8 +70,8 @@ internal sealed class ClusterMoves
     }
 
     /// <summary>
-    /// Loads the map that the node stored before its restart. Without a stored map, the node serves
-    /// nothing until it has read the cluster's map.
+    /// Loads the placement map that the node stored before its restart. Without a stored map, the
+    /// node serves no partitions until it has read the map from the cluster's metadata.
     /// </summary>
     /// <exception cref="StorageException">The store has failed.</exception>
     public void Recall()
@@ -96,7 +97,7 @@ internal sealed class ClusterMoves
     }
 
     /// <summary>
-    /// Starts watching the placement map, and waits for the first read of the map. Waits for at most
+    /// Starts watching the placement map. Waits until the map has been read once, but no longer than
     /// <see cref="MoveLimits.CatchUpMax"/>.
     /// </summary>
     public async Task StartAsync()
@@ -206,8 +207,8 @@ internal sealed class ClusterMoves
         }
         catch (OperationCanceledException)
         {
-            // This node is stopping. If a caller is waiting for this node to leave, that caller records
-            // the departure once this node is down and has no shards.
+            // This node is stopping. Another node that is waiting for this node to leave will mark it
+            // as left, once this node is down and has no shards.
         }
     }
 }

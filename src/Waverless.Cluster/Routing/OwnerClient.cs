@@ -79,8 +79,8 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             hasBegun |= wasSent;
             if (answer.Refusal?.Code == Refusal.Types.Code.Moving)
             {
-                // The partition is moving to another node. This takes only a moment, so the refusal
-                // does not count as a failed attempt.
+                // The partition is moving to another node. A move takes only a moment, so the
+                // rejected request does not count as a failed attempt.
                 if (time.GetElapsedTime(since) > MoveLimits.GateMax)
                 {
                     return Refused(partition, home, answer, hasBegun);

@@ -1,8 +1,8 @@
 namespace Waverless.Concurrency;
 
 /// <summary>
-/// Tracks whether a node is ready to serve calls. If the node is used before the host has started
-/// it, this class opens the node on demand. Thread-safe.
+/// Tracks whether a node is ready to serve calls. If the node is used before the host has started it,
+/// this class initializes the node on demand. Thread-safe.
 /// </summary>
 internal sealed class NodeReadiness
 {
@@ -17,7 +17,7 @@ internal sealed class NodeReadiness
     public static NodeReadiness Always { get; } = CreateReady();
 
     /// <summary>
-    /// Callback that opens the node at its first use. Null if only the host opens the node.
+    /// Callback that initializes the node on first use. Null if only the host initializes the node.
     /// </summary>
     public Func<Task>? Open { get; set; }
 
@@ -26,11 +26,11 @@ internal sealed class NodeReadiness
 
     /// <summary>
     /// Task that completes when the node serves calls. The task is cancelled if the node stops
-    /// first, and fails if the node cannot be opened. Reading this property does not open the node.
+    /// first, and fails if initialization fails. Reading this property does not initialize the node.
     /// </summary>
     public Task Task => _ready.Task;
 
-    /// <summary>Opens the node at the first use, and returns <see cref="Task"/>.</summary>
+    /// <summary>Initializes the node on first use, and returns <see cref="Task"/>.</summary>
     public Task Use()
     {
         if (
@@ -47,7 +47,7 @@ internal sealed class NodeReadiness
 
     public void Set() => _ready.TrySetResult();
 
-    /// <summary>Fails <see cref="Task"/> because the node cannot be opened.</summary>
+    /// <summary>Fails <see cref="Task"/> because the node cannot be initialized.</summary>
     public void Fail(Exception failure) => _ready.TrySetException(failure);
 
     public void Cancel() => _ready.TrySetCanceled(CancellationToken.None);

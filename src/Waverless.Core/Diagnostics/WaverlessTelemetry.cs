@@ -90,7 +90,7 @@ public static class WaverlessTelemetry
     public const string TransactionConflicts = "waverless.transaction.conflicts";
 
     /// <summary>
-    /// Gauge: partitions in which a run has or waits for the exclusive right to commit.
+    /// Gauge: partitions in which an atomic function holds or awaits the exclusive right to commit.
     /// </summary>
     public const string TransactionTurns = "waverless.transaction.turns";
 

@@ -44,8 +44,8 @@ public sealed class EntityQuery<T>
     }
 
     /// <summary>
-    /// Sorts by a property, the smallest value first. Entities with the same value are sorted by
-    /// the further properties of the index and by their keys.
+    /// Sorts by a property, the smallest value first. Entities with the same value are sorted by the
+    /// remaining properties of the index, and then by key.
     /// </summary>
     /// <param name="field">The property, for example <c>Booking.By.Start</c>.</param>
     public EntityQuery<T> OrderBy([AllowNull] EntityField<T> field) =>

@@ -15,7 +15,7 @@ internal static class FollowUp
     /// <param name="target">Function that receives the message.</param>
     /// <param name="payload">Payload of the message.</param>
     /// <param name="tag">Marks the purpose of the message, in <see cref="EventRecord.Key"/>.</param>
-    /// <param name="cause">The event that ends.</param>
+    /// <param name="cause">The event that the commit ends.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>
     public static EventRecord Add(
         Commit commit,

@@ -80,8 +80,8 @@ public sealed class InvocationRequest
     }
 
     /// <summary>
-    /// Name of the user that has sent the HTTP request. Null if there is none. Set for calls that
-    /// become a job.
+    /// Name of the user who sent the HTTP request. Set only for calls that become a job. Null if
+    /// there is no user.
     /// </summary>
     internal string? JobUser { get; init; }
 
@@ -116,8 +116,8 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// Set if the caller's cancellation token should be observed only after the call has taken
-    /// longer than usual. Null if the token is observed from the start of the call.
+    /// A caller whose cancellation is monitored only after the call has taken longer than usual. Null
+    /// if cancellation is monitored from the start of the call.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }
 

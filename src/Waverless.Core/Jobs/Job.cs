@@ -15,7 +15,7 @@ public sealed record Job
     /// <summary>State of the job.</summary>
     public JobState State { get; init; }
 
-    /// <summary>Whether the job has ended: it has succeeded, failed or was cancelled.</summary>
+    /// <summary>Whether the job has succeeded, has failed or was cancelled.</summary>
     public bool HasEnded => State is JobState.Succeeded or JobState.Failed or JobState.Cancelled;
 
     /// <summary>
@@ -62,7 +62,7 @@ public sealed record Job
     /// <summary>Start of the last attempt. Null if the job has not started.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
-    /// <summary>Time at which the job has ended. Null if it has not ended.</summary>
+    /// <summary>Time at which the job ended. Null if it has not ended.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
     /// <summary>

@@ -82,7 +82,8 @@ internal sealed class JobRuns(
     {
         if (_changes.TryRemove(id, out var waiting))
         {
-            // The waiting code can run synchronously. It must not block the event's lane.
+            // SetResult can run the waiting callers' continuations synchronously. Call it in the
+            // background, so that they do not block the event's lane.
             tasks.Start(() =>
             {
                 waiting.SetResult();

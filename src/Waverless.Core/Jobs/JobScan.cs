@@ -12,9 +12,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Scans run from the newest job to the oldest. This is the highest key at which a partition's scan
-    // stopped early. Jobs with lower keys are left for a later page, because that partition may have
-    // unread jobs that are newer.
+    // Lowest job key that this page may contain. Null if there is no limit. Partitions are scanned
+    // from high keys (new jobs) to low keys. If a scan stops early, its partition has unread jobs
+    // below the last key read, so all jobs below that key are left for a later page.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)

@@ -44,7 +44,7 @@ internal interface IClusterConnection : IDisposable
 }
 
 /// <summary>
-/// The membership of a node in its cluster. It serves the requests of other nodes.
+/// Represents this node as a member of its cluster, and serves the requests of other nodes.
 /// </summary>
 internal interface IClusterMember : IDisposable
 {

@@ -18,9 +18,7 @@ public readonly record struct FunctionCharacter
     /// </summary>
     public float KvCalls { get; init; }
 
-    /// <summary>
-    /// Number of bytes that an invocation reads from and writes to its partition.
-    /// </summary>
+    /// <summary>Number of bytes that an invocation reads and writes in its partition.</summary>
     public float KvBytes { get; init; }
 
     /// <summary>

@@ -18,7 +18,7 @@ internal sealed class SentWork
     private const double TicksPerMs = 64;
     private readonly ulong[] _buckets = new ulong[NodesMax];
 
-    /// <summary>Returns the remaining work of a node, in slot-milliseconds.</summary>
+    /// <summary>Returns the remaining work of a node, as the total run time in milliseconds.</summary>
     /// <param name="node">The node.</param>
     /// <param name="nowMs">The current time in milliseconds, from any starting point.</param>
     /// <param name="drained">

@@ -47,7 +47,8 @@ public sealed record NamedTimer
     public FunctionTimer When { get; }
 
     /// <summary>
-    /// Payload of the function, at most 16 KiB. Do not modify the memory after setting it.
+    /// Payload that is passed to the function, at most 16 KiB. Do not modify the bytes after setting
+    /// this property.
     /// </summary>
     /// <value>The default is empty.</value>
     /// <exception cref="ArgumentException">The payload is larger than 16 KiB.</exception>

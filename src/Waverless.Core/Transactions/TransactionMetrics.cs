@@ -24,7 +24,10 @@ internal sealed class TransactionMetrics
         );
     }
 
-    /// <summary>Registers gauges for the locks and exclusive turns of a node.</summary>
+    /// <summary>
+    /// Registers gauges for a node's locks, and for its partitions in which a function holds or
+    /// awaits the exclusive right to commit.
+    /// </summary>
     public void Observe(LockLeases locks, ExclusiveTurns turns)
     {
         _meter.CreateObservableGauge(

@@ -9,7 +9,7 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;
 
-/// <summary>The workflows of the node's cluster.</summary>
+/// <summary>Gives host code access to the workflows of the whole cluster.</summary>
 internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
     : IWorkflows
 {
@@ -72,7 +72,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 pause = pause * 2 < LongestPause ? pause * 2 : LongestPause
             )
             {
-                // Only the node that runs the workflow reports its progress, so the status is also polled.
+                // The change signal fires only on the node that runs the workflow. That may be
+                // another node, so the status is also polled.
                 var changed = runs.WhenChanged(signal);
                 var workflow = await FindAsync(function, id, ct);
                 if (workflow is null or { HasEnded: true })

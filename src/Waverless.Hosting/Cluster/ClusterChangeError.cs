@@ -34,7 +34,7 @@ public enum ClusterChangeError
     NoAuthority,
 
     /// <summary>
-    /// The host cannot listen on the port for joining nodes. Configure a free port.
+    /// The host cannot listen on the port through which new nodes join. Configure a free port.
     /// </summary>
     JoinPortTaken,
 

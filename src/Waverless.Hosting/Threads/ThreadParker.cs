@@ -25,7 +25,7 @@ internal sealed class ThreadParker
 
     /// <summary>
     /// Whether the thread was woken in advance for work that has not arrived yet. Set this property
-    /// only while holding the lock in <see cref="GuestThreads"/>.
+    /// only while holding the lock of the <see cref="GuestThreads"/> instance.
     /// </summary>
     public bool IsLookout { get; set; }
 

@@ -21,7 +21,7 @@ internal sealed class ProcessCall(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    // 1 from the arrival of the answer until the waiting caller resumes. Otherwise 0.
+    // Set to 1 when the answer arrives, and reset to 0 when the waiting caller resumes.
     private int _isAnswered;
     private CancellationToken _retired;
 
@@ -47,8 +47,8 @@ internal sealed class ProcessCall(
     /// <summary>Sets the answer. Further answers have no effect.</summary>
     public void Complete(Result result)
     {
-        // Registers the caller as an expected writer before the answer is set, because the caller can resume
-        // immediately afterwards.
+        // Notify the connection that the caller will probably send another frame soon. Do this before
+        // setting the answer, because the caller can resume immediately afterwards.
         if (isAsked && Interlocked.Exchange(ref _isAnswered, 1) == 0)
         {
             connection.Expect();

@@ -20,12 +20,14 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
     public const int BytesMax = 64 << 20;
 
     /// <summary>
-    /// Maximum number of stored archives per app. Each app version and runtime has its own archive.
+    /// Maximum number of archives of start files that are stored per app. Each combination of app
+    /// version and runtime has its own archive.
     /// </summary>
     public const int PerAppMax = 4;
 
     /// <summary>
-    /// Time for which files are stored. A node that needs them later creates its own.
+    /// Time for which shared start files are stored. A node that needs the files later creates them
+    /// itself.
     /// </summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
 

@@ -18,6 +18,6 @@ internal interface IInstanceSource : IAsyncDisposable
     /// </summary>
     /// <param name="idle">Process without calls. The caller must not use it afterwards.</param>
     /// <param name="ct">Cancelled when the app is unloaded.</param>
-    /// <returns>A process that is ready, either the same one or another.</returns>
+    /// <returns>A process that is ready: either the idle process or its replacement.</returns>
     Task<ProcessInstance> LearnAsync(ProcessInstance idle, CancellationToken ct);
 }

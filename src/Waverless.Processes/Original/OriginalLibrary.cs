@@ -16,7 +16,7 @@ internal static class OriginalLibrary
     /// </summary>
     private const string Jar = "BOOT-INF/lib/serverless-lib-core-";
 
-    /// <summary>Returns whether a jar contains the library.</summary>
+    /// <summary>Returns whether a jar contains the Java library of the original Waverless.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static bool IsIn(string jar)
     {

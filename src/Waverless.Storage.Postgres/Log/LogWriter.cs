@@ -45,7 +45,8 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     }
 
     /// <summary>
-    /// Determines whether an entry that was written in a function's own database transaction is stored.
+    /// Determines whether a log entry was stored. Used for entries that were written in a function's
+    /// own database transaction.
     /// </summary>
     public Task<LogOutcome> FindAsync(LogEntry entry) => resolver.ResolveAsync(entry);
 

@@ -188,7 +188,8 @@ internal sealed class FunctionTransaction(
         return committing.WaitAsync(AnswerTimeout);
     }
 
-    // NpgsqlTransaction.CommitAsync would cancel the commit after the timeout of the connection.
+    // Sends COMMIT as a command, because NpgsqlTransaction.CommitAsync would cancel the commit when
+    // the connection's timeout expires.
     private async Task CommitWithoutTimeoutAsync()
     {
         await using var commit = new NpgsqlCommand("COMMIT", connection, transaction)

@@ -55,8 +55,8 @@ internal static class DeferredRecord
     }
 
     /// <summary>
-    /// Returns a count of one timer or one idempotency key if the key belongs to such a record.
-    /// Otherwise all counts are 0.
+    /// Returns the counts for one stored value: 1 timer if the key identifies a timer, 1 idempotency
+    /// key if it identifies an idempotency record, otherwise all zeros.
     /// </summary>
     public static DeferredCounts OfValue(KeyArea area, ReadOnlySpan<byte> key) =>
         area != KeyArea.System ? default
@@ -65,8 +65,8 @@ internal static class DeferredRecord
         : default;
 
     /// <summary>
-    /// Returns a count of one delayed message if an event's key (without the partition prefix)
-    /// marks the event as delayed. Otherwise all counts are 0.
+    /// Returns the counts for one event: 1 delayed message if the event is delayed, otherwise all
+    /// zeros. The key must not include the partition prefix.
     /// </summary>
     public static DeferredCounts OfEvent(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && key[0] == (byte)EventState.Delayed ? new(0, 1) : default;

@@ -65,7 +65,7 @@ internal sealed class EngineContext
         init => Work = new BackgroundWork(value);
     }
 
-    /// <summary>Background work, which does not delay commits.</summary>
+    /// <summary>Runs work in the background, so that it does not delay commits.</summary>
     public BackgroundWork Work { get; private init; } = null!;
 
     /// <summary>Whether triggers are paused, so that no event may start a function.</summary>

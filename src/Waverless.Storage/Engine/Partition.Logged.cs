@@ -33,16 +33,16 @@ internal sealed partial class Partition
 
     /// <summary>
     /// Opens a snapshot of the confirmed commits for reading events. Returns null if the read can use
-    /// the newest state instead. This is always the case for ready events, which may be read before
-    /// the shared log confirms them.
+    /// the newest state instead. Always returns null for ready events, because they may be read
+    /// before the shared log confirms them.
     /// </summary>
     /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
     public IKeyspaceView? OpenConfirmed(EventState state) =>
         state == EventState.Ready ? null : Queue?.OpenConfirmed();
 
     /// <summary>
-    /// Applies a group of commits of a partition with a shared log. The results are returned to the
-    /// callers when the log has confirmed the commits, which can be after this call.
+    /// Applies a group of commits to a partition that has a shared log. The callers receive their
+    /// results when the log has confirmed the commits, which can happen after this method completes.
     /// </summary>
     public async Task CommitGroupAsync(List<PendingCommit> group, PartitionLog log, LogQueue queue)
     {
@@ -68,8 +68,9 @@ internal sealed partial class Partition
 
             if (_batch.Count > 0)
             {
-                // Publish the newest trimmed revision before the batch deletes the records, so that
-                // watchers do not mistake the gap for the start of the change log.
+                // Publish the newest trimmed revision before the batch deletes the old records.
+                // Otherwise watchers could mistake the first remaining record for the start of the
+                // change log.
                 Progress.Floor = _trimmer.TrimInto(_batch, State());
             }
 
@@ -107,7 +108,9 @@ internal sealed partial class Partition
         }
     }
 
-    /// <summary>Announces the events of commits that the log has not confirmed yet.</summary>
+    /// <summary>
+    /// Notifies the commit listener of new events before the shared log has confirmed their commits.
+    /// </summary>
     private void AnnounceEarly(LoggedGroup group)
     {
         foreach (var pending in group.Commits)
@@ -120,7 +123,8 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// Returns the results to the callers, after the log has confirmed or rejected the commits.
+    /// Returns the results of a group of commits to their callers, after the shared log has confirmed
+    /// or rejected the commits.
     /// </summary>
     private void SettleLogged(LoggedGroup group, WriteOutcome outcome)
     {

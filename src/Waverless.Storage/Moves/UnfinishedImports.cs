@@ -26,7 +26,7 @@ internal static class UnfinishedImports
     }
 
     /// <summary>
-    /// Removes the mark of an unfinished import from a partition number, as part of a batch.
+    /// Adds an operation to a batch that deletes the marker of a partition's unfinished import.
     /// </summary>
     public static void Finish(RecordBatch batch, uint number) =>
         WriteKey(batch.Delete(KeyBytes), number);

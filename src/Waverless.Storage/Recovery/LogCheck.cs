@@ -59,7 +59,7 @@ internal static class LogCheck
     }
 }
 
-/// <summary>Damage of the write-ahead log of a store.</summary>
+/// <summary>Describes damage to a store's write-ahead log.</summary>
 /// <param name="Place">Damaged file and description of the damage.</param>
 /// <param name="LostChanges">
 /// Number of record changes that are missing at the end of the log.

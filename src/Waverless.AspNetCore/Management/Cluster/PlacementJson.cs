@@ -6,7 +6,7 @@ using Waverless.Kv.Transfer;
 
 namespace Waverless.AspNetCore.Management;
 
-/// <summary>Writes which node owns which partitions, according to this node's map.</summary>
+/// <summary>Writes this node's placement map as JSON: which node owns which partitions.</summary>
 internal static class PlacementJson
 {
     public static void Write(

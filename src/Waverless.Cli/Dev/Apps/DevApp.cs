@@ -59,7 +59,7 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
             }
             catch (OperationCanceledException) when (ct.IsCancellationRequested)
             {
-                // The cancellation is expected when the tool stops.
+                // The tool is stopping, so the cancelled reload is not an error.
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -83,7 +83,6 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
     {
         if (!AppFolders.IsApp(app.Path))
         {
-            // The folder has no manifest, so it is not an app, or is no longer one.
             if (Served is not null && !_isGone)
             {
                 Tell(

@@ -7,7 +7,9 @@ using Waverless.Runtime;
 
 namespace Waverless.Cli.Experiments.Workloads;
 
-/// <summary>The workloads as .NET delegates in the host of a node.</summary>
+/// <summary>
+/// Implements the experiments' workloads as .NET delegates that run in the node's process.
+/// </summary>
 internal static class DelegateWorkloads
 {
     public const string App = "delegates";

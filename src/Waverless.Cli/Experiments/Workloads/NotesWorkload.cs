@@ -25,7 +25,7 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Creates accounts and notes, and checks the response to each kind of request.</summary>
-    /// <returns>A mix of reads and writes, and the preview of a long text.</returns>
+    /// <returns>One workload that reads and writes notes, and one that previews a long text.</returns>
     /// <exception cref="ToolException">A response was wrong.</exception>
     public static async Task<(NotesWorkload Notes, NotesWorkload Preview)> PrepareAsync(
         IReadOnlyList<HttpMessageInvoker> nodes,

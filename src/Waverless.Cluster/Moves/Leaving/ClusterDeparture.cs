@@ -121,8 +121,8 @@ internal sealed class ClusterDeparture(
     private Task<bool> TryChangeAsync(NodeId node, State from, State to, CancellationToken ct) =>
         AskAsync(async () =>
         {
-            // The last two workers must not leave at the same time. The commit therefore requires
-            // that the record of another worker in service is unchanged.
+            // The last two workers must not leave at the same time. The commit therefore succeeds
+            // only if another worker is in service and its member record has not changed.
             (NodeId, ulong)? other = to == State.Leaving ? await FindOtherAsync(node, ct) : null;
             var (entry, number) = await FindAsync(node, ct);
             if (entry.State != from)

@@ -9,8 +9,8 @@ using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// The data that a node stores about itself and its cluster: the latest map, the id of the store,
-/// and a start number that reveals an old copy of the store. Thread-safe.
+/// The data that a node stores about itself and its cluster: the latest placement map, the id of the
+/// store, and a counter that is used to detect an outdated copy of the store. Thread-safe.
 /// </summary>
 /// <param name="transfer">The node's store.</param>
 /// <param name="engine">The engine of this store. It must be open before the data is read.</param>
@@ -19,10 +19,12 @@ internal sealed class NodeNotes(IPartitionTransfer transfer, IStorageEngine engi
     private readonly Lock _lock = new();
     private NodeNote _note = new();
 
-    /// <summary>The latest stored map. Null if there is none.</summary>
+    /// <summary>The latest stored placement map. Null if there is none.</summary>
     public PlacementMap? Map { get; private set; }
 
-    /// <summary>Id of the store. 0 if the node has not been in service with this store.</summary>
+    /// <summary>
+    /// Id of the node's store. 0 if the node has never been in service with this store.
+    /// </summary>
     public ulong Store => _note.Store;
 
     /// <summary>

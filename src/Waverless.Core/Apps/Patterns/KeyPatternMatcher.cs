@@ -6,10 +6,11 @@ namespace Waverless.Apps;
 internal static class KeyPatternMatcher
 {
     /// <summary>
-    /// Returns whether a key matches, and the range that one placeholder matches. <c>{}</c> matches
-    /// the longest run of allowed characters, except those that the following literal needs. This
-    /// is the only possible match, because placeholders are separated by a character that <c>{}</c>
-    /// does not match.
+    /// Returns whether a key matches a pattern. <paramref name="value"/> receives the part of the key
+    /// that matches the placeholder at index <paramref name="captured"/>. <c>{}</c> takes as many
+    /// allowed characters as possible, but leaves those that belong to the following literal. No
+    /// other match is possible, because placeholders are separated by a character that <c>{}</c> does
+    /// not match.
     /// </summary>
     public static bool Match(
         ImmutableArray<PatternToken> tokens,

@@ -137,7 +137,6 @@ internal static class KeyPatternSyntax
 
     private static string? Ambiguity(ImmutableArray<PatternToken> tokens)
     {
-        // A pattern may begin with a placeholder.
         var afterPlaceholder = false;
         var placeholders = 0;
         for (var i = 0; i < tokens.Length; i++)

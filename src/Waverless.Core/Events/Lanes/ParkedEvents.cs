@@ -3,9 +3,10 @@ using System.Collections.Concurrent;
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains the parked events of a node. They have no attempts left and hold their ordering keys
-/// until a user replays or drops them (<c>on_poison: park</c>). Their records have a due time in
-/// the distant future, so that they also hold their keys after a restart. Thread-safe.
+/// Contains the parked events of a node (<c>on_poison: park</c>). A parked event has no attempts
+/// left. It blocks later events with the same ordering key until a user replays or drops it. Its
+/// record has a due time in the distant future, so that the ordering key stays blocked after a
+/// restart. Thread-safe.
 /// </summary>
 internal sealed class ParkedEvents(int countMax)
 {

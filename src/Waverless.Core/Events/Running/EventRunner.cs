@@ -124,8 +124,8 @@ internal sealed class EventRunner(
     }
 
     /// <summary>
-    /// Notifies the callers that wait for an event's job or workflow. A job never shares a batch with
-    /// other events.
+    /// Notifies the callers that wait for the job or workflow to which an event belongs. A job's
+    /// event is never batched with other events.
     /// </summary>
     private void Announce(FunctionLane lane, PendingEvent pending, DeployedFunction function)
     {

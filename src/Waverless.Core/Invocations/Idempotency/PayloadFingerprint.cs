@@ -28,7 +28,7 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Whether the two hashes differ.</summary>
+    /// <summary>Whether <see cref="Meaning"/> differs from <see cref="Exact"/>.</summary>
     public bool IsRewritten => Exact != Meaning;
 
     public static PayloadFingerprint Of(in ReadOnlySequence<byte> payload)

@@ -71,15 +71,14 @@ public sealed partial class Commit
     public bool ReadsBeforeWrite { get; private set; }
 
     /// <summary>
-    /// Whether the commit comes from host code. Such commits are rejected when the backlog reaches
-    /// its soft limit. Not encoded.
+    /// Whether the commit comes from host code. Commits from host code are rejected when the backlog
+    /// of events reaches its soft limit. Not encoded.
     /// </summary>
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// This node's ownership of the partition at the time when it ran the events that the commit
-    /// completes. The commit fails if that ownership has ended. Null if the commit completes no
-    /// events. Not encoded.
+    /// Period of partition ownership in which this node ran the commit's completed events. The commit
+    /// fails if this period has ended. Null if the commit completes no events. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 
@@ -102,8 +101,8 @@ public sealed partial class Commit
     internal Waverless.Concurrency.IGuestThreads? GuestThreads { get; set; }
 
     /// <summary>
-    /// Whether the calling thread-pool thread may block until the commit has ended. The thread then
-    /// waits for the disk itself, which saves two thread switches. Not encoded.
+    /// Whether the calling thread-pool thread may block until the commit has ended. Blocking on the
+    /// disk write saves two thread switches. Not encoded.
     /// </summary>
     internal bool MayBlock { get; set; }
 
@@ -166,7 +165,7 @@ public sealed partial class Commit
         BinaryPrimitives.WriteUInt64LittleEndian(header[32..], catalogVersion);
     }
 
-    /// <summary>Sets the id by which the store detects that the commit is repeated.</summary>
+    /// <summary>Sets the id that the store uses to detect duplicates of this commit.</summary>
     internal void Identify(CommandId commandId)
     {
         CommandId = commandId;

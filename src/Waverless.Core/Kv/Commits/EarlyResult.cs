@@ -42,8 +42,8 @@ internal sealed class EarlyResult
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // Has no effect if the function already received an early result. In that case, the function's
-            // next commit fails.
+            // TrySetException has no effect if the function already received an early result. In that
+            // case, the function's next commit fails instead.
             _result.TrySetException(failure);
         }
     }

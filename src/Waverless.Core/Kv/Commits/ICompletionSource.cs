@@ -13,7 +13,8 @@ internal interface ICompletionSource
     ICompletions? TakeInto(Commit commit, PartitionId partition);
 
     /// <summary>
-    /// Announces that a commit with an event for a function is about to be written.
+    /// Called before a commit with an event for a function is written, so that the function's lane
+    /// can wake a thread in advance.
     /// </summary>
     /// <param name="partition">Partition of the commit and the event.</param>
     /// <param name="function">Name of the function in UTF-8.</param>

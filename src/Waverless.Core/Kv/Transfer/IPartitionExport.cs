@@ -10,7 +10,7 @@ internal interface IPartitionExport : IDisposable
     /// <summary>Incarnation of the partition's revisions.</summary>
     uint Incarnation { get; }
 
-    /// <summary>Number of the latest commit.</summary>
+    /// <summary>Revision number of the latest commit.</summary>
     ulong LastRevision { get; }
 
     /// <summary>

@@ -29,7 +29,9 @@ internal sealed record ManagedEnvironment(
     /// </summary>
     public bool HasClients { get; init; }
 
-    /// <summary>Executes the result objects of the host's web framework that functions return.</summary>
+    /// <summary>
+    /// Executes the ASP.NET Core <c>IResult</c> values that functions return.
+    /// </summary>
     public HostResults Results { get; init; } = new();
 
     /// <summary>Functions that are still running after their deadline.</summary>

@@ -30,8 +30,8 @@ internal sealed partial class WorkflowTurn
         };
     }
 
-    /// <summary>Processes the message. Returns whether the code must run.</summary>
-    /// <param name="inputs">Inputs that the code has not received yet, including the waiting ones.</param>
+    /// <summary>Processes this turn's message. Returns whether the workflow's code must run.</summary>
+    /// <param name="inputs">New and stored inputs that the workflow has not received yet.</param>
     /// <exception cref="InvocationRefusedException">The history has no room for an event.</exception>
     private bool Receive(out List<HistoryItem> inputs)
     {
@@ -108,9 +108,9 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Returns the remaining time of a pause that is longer than the maximum delay of a message. Null if the
-    /// pause is over. A shorter pause is always over when its message arrives, even if the clock was set
-    /// back.
+    /// Returns the remaining time of a workflow's pause. Null if the pause is over. Only a pause that
+    /// exceeds the maximum delay of a message can have time left. A shorter pause ends when its timer
+    /// message arrives, even if the clock was set back.
     /// </summary>
     private TimeSpan? TimeLeft() =>
         _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
