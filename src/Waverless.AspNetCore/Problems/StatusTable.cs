@@ -369,7 +369,7 @@ internal static class StatusTable
             ViewAnswer.NotFound => NotFound,
             ViewAnswer.BadRequest => BadRequest,
             ViewAnswer.NodeSilent => NodeSilent,
-            _ => new ProblemKind(409, code, "The request cannot be answered"),
+            _ => new ProblemKind(409, code, "The request conflicts with the current state"),
         };
 
     /// <summary>Returns the problem for a rejected change of the cluster's nodes.</summary>

@@ -19,7 +19,7 @@ internal static class CaCommand
 
     private static readonly Argument<string> Folder = new("folder")
     {
-        Description = "The folder of the authority. Keep it on a machine without nodes",
+        Description = "The certificate authority's folder. Keep it on a machine without nodes",
     };
 
     private static readonly Option<string> Cluster = new("--cluster")
@@ -80,7 +80,7 @@ internal static class CaCommand
         var node = new Argument<uint>("node") { Description = "The node's id" };
         var target = new Argument<string>("target")
         {
-            Description = "The folder for the files: the CertificateFolder of the node",
+            Description = "The output folder. Use it as the node's CertificateFolder",
         };
         var valid = Durations.Option("--valid", "The validity of the certificate. Default: 365d");
         return new ToolCommand(

@@ -10,16 +10,16 @@ internal static class DeadLetterFilter
     private static readonly Option<string?> Key = Text(
         "--key-prefix",
         "TEXT",
-        "Only those whose key begins with this text"
+        "Only events whose key begins with this text"
     );
     private static readonly Option<string?> Error = Text(
         "--error",
         "KIND",
-        "Only those with this kind of error, such as timed_out"
+        "Only events with this kind of error, such as timed_out"
     );
     private static readonly Option<TimeSpan?> OlderThan = Durations.Option(
         "--older-than",
-        "Only those that failed longer ago than this"
+        "Only events that failed longer ago than this"
     );
     private static readonly Option<bool?> Parked = new("--parked")
     {

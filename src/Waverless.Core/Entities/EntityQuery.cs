@@ -63,7 +63,7 @@ public sealed class EntityQuery<T>
     {
         ArgumentNullException.ThrowIfNull(field);
         return _order.IsEmpty
-            ? throw new InvalidOperationException("ThenBy needs OrderBy before it.")
+            ? throw new InvalidOperationException("Call OrderBy before ThenBy.")
             : new EntityQuery<T>(_store, _filters, _order.Add(field.Name), _isDescending);
     }
 

@@ -44,7 +44,7 @@ internal sealed class TransactionMetrics
             WaverlessTelemetry.TransactionTurns,
             () => turns.Count,
             "{partition}",
-            "Partitions in which a run has the exclusive turn."
+            "Partitions in which a function holds or awaits the exclusive right to commit."
         );
     }
 

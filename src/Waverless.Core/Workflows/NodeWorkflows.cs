@@ -159,7 +159,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             if (input is not null)
             {
                 throw new ArgumentException(
-                    "A new input needs a step from which the workflow runs again; use step 0 for the start.",
+                    "A retry with new input needs a step to restart from; use step 0 for the beginning.",
                     nameof(input)
                 );
             }

@@ -159,7 +159,7 @@ internal sealed class FunctionTransaction(
             Fail(
                 new TransactionFailure(
                     InvocationStatus.Conflict,
-                    "The database has not committed the transaction, because the connection was lost "
+                    "The database did not commit the transaction, because the connection was lost "
                         + "or the partition has moved."
                 )
             );

@@ -125,7 +125,7 @@ internal sealed class BatchCalls
         {
             throw new GuestFaultException(
                 InvocationStatus.TooLarge,
-                $"{Function}: keys and values have {bytes} bytes; expected at most {WriteBytesMax}."
+                $"{Function}: keys and values total {bytes} bytes; expected at most {WriteBytesMax}."
             );
         }
     }

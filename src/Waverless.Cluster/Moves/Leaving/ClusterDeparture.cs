@@ -41,7 +41,7 @@ internal sealed class ClusterDeparture(
             {
                 throw new LeaveException(
                     LeaveError.Restarted,
-                    $"Node {node} was started again and is in service."
+                    $"Node {node} was restarted while leaving and is back in service."
                 );
             }
 

@@ -327,7 +327,7 @@ public sealed partial class FunctionBuilder
         CheckRange("batch", events, 1, FunctionBatch.EventsMax);
         if (within < TimeSpan.Zero || within > FunctionBatch.WithinMax)
         {
-            throw Bad($"Its batch delay {within} is out of range; expected 0 s to 1 min.");
+            throw Bad($"The batch delay {within} is out of range; expected 0 s to 1 min.");
         }
 
         _batch = events > 1 ? new FunctionBatch(events, within) : null;
@@ -366,7 +366,7 @@ public sealed partial class FunctionBuilder
         {
             if (string.IsNullOrWhiteSpace(field))
             {
-                throw Bad("It has a sensitive field without a name; expected a name.");
+                throw Bad("The name of a sensitive field is empty; expected a name.");
             }
 
             if (!_sensitive.Contains(field, StringComparer.Ordinal))
