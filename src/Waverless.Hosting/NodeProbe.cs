@@ -4,7 +4,7 @@ using Waverless.Invocations;
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Parts of a node that runs in a test. The package <c>Waverless.Testing</c> registers them.
+/// Components that a test supplies to a node. The package <c>Waverless.Testing</c> registers them.
 /// </summary>
 internal sealed record NodeProbe
 {

@@ -23,7 +23,7 @@ internal sealed class WireTransport : ITransport
     /// <summary>Creates a transport that does not listen yet.</summary>
     /// <param name="options">Options of the node.</param>
     /// <param name="wire">Protocol implementation. The transport disposes it.</param>
-    /// <param name="reason">Reason for the selection of the protocol, which is logged.</param>
+    /// <param name="reason">Text for the log that explains why this protocol was selected.</param>
     public WireTransport(TransportOptions options, IWire wire, string reason)
     {
         (_node, _wire, _reason) = (new TransportNode(options), wire, reason);

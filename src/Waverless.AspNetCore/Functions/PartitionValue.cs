@@ -25,8 +25,8 @@ internal static class PartitionValue
     }
 
     /// <summary>
-    /// Rejects a request without the value that the manifest requires. Returns null if nothing is
-    /// missing.
+    /// Rejects a request that lacks the value from which the function's partition is determined.
+    /// Returns null if the request contains the value or the function needs none.
     /// </summary>
     public static Task? RefuseMissing(
         HttpContext context,

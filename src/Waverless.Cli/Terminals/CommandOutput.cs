@@ -118,7 +118,8 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     {
         await terminal.Out.FlushAsync(ct);
         var output = terminal.OpenOutput();
-        // CopyToAsync would report a lost connection as an error of the output file.
+        // Read the content as a stream. HttpContent.CopyToAsync would report a lost connection as an
+        // error of the output file.
         await using var input = await content.ReadAsStreamAsync(ct);
         if (terminal.IsInteractive)
         {

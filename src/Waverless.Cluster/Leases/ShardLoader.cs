@@ -7,8 +7,8 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Leases;
 
 /// <summary>
-/// Loads the partitions of the shards that this node owns from the shared database, and deletes its
-/// copies of partitions that other nodes own. Only one run is active at a time.
+/// Loads the partitions of this node's shards from the shared database, and deletes the local copies
+/// of partitions that other nodes own. One background task at a time does this work.
 /// </summary>
 /// <param name="parts">The dependencies.</param>
 /// <param name="isReleasing">Returns whether a shard is being given to another node.</param>
@@ -187,8 +187,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // The node's startup does not load the events of these partitions, so load them once the node
-            // is ready.
+            // The node's startup does not load the events of partitions that arrive this late. Wait
+            // until the node is ready, so that the events are loaded below.
             await parts.Ready;
         }
 

@@ -38,8 +38,8 @@ internal static class LoadCodec
     }
 
     /// <summary>
-    /// Reads a load and advances <paramref name="from"/> past it. Returns false if the bytes are
-    /// invalid.
+    /// Reads a load report and advances <paramref name="from"/> past the report. Returns false if the
+    /// bytes are invalid.
     /// </summary>
     public static bool TryRead(ref ReadOnlySpan<byte> from, out NodeLoad load)
     {

@@ -20,18 +20,19 @@ internal sealed record MembershipOptions
     public int IndirectProbes { get; init; } = 3;
 
     /// <summary>
-    /// Minimum duration of a suspicion. It applies when enough other nodes share the suspicion.
+    /// Minimum time that a node stays suspected before it is declared failed. Applies if
+    /// <see cref="SuspicionSharers"/> other nodes also suspect the node.
     /// </summary>
     public TimeSpan SuspicionLow { get; init; } = TimeSpan.FromMilliseconds(1_500);
 
     /// <summary>
-    /// Duration of a suspicion that no other node shares. It is longer in clusters of more than 50
-    /// nodes.
+    /// Time that a node stays suspected before it is declared failed, if no other node confirms the
+    /// suspicion. The time is longer in clusters of more than 50 nodes.
     /// </summary>
     public TimeSpan SuspicionHigh { get; init; } = TimeSpan.FromMilliseconds(2_800);
 
     /// <summary>
-    /// Number of other nodes that must share a suspicion for the minimum duration to apply.
+    /// Number of other nodes that must also suspect a node for <see cref="SuspicionLow"/> to apply.
     /// </summary>
     public int SuspicionSharers { get; init; } = 3;
 

@@ -85,8 +85,8 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
     }
 
     /// <summary>
-    /// Local health score. 0 means that this node gets responses in time, 8 that it is probably
-    /// slow itself.
+    /// Health score of this node, from 0 to 8. At 0, the node receives responses in time. At 8, the
+    /// node itself is probably slow.
     /// </summary>
     public int HealthScore
     {
@@ -228,7 +228,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         }
         else if (before.Profile == after.Profile)
         {
-            // Only the incarnation has changed, which is not visible in a view.
+            // No new membership view is published if only the member's incarnation has changed.
             return;
         }
 

@@ -1,6 +1,6 @@
 namespace Waverless.Cluster.Moves;
 
-/// <summary>Limits and intervals of moves.</summary>
+/// <summary>Limits and intervals for moving shards between nodes.</summary>
 internal static class MoveLimits
 {
     /// <summary>Approximate maximum size in bytes of the records in one message.</summary>
@@ -84,7 +84,7 @@ internal static class MoveLimits
     public static readonly TimeSpan CountEveryPerNode = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Maximum time that a starting node waits for the first map of a new cluster.
+    /// Maximum time that a starting node waits for the first placement map of a new cluster.
     /// </summary>
     public static readonly TimeSpan FirstMapPatience = TimeSpan.FromSeconds(1);
 

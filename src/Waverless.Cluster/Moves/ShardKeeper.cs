@@ -123,9 +123,9 @@ internal sealed class ShardKeeper(
     /// <summary>
     /// Deletes the local copies of partitions that other nodes own. A copy is kept if the current
     /// placement map or the map on disk assigns the partition to this node. Otherwise, the node could
-    /// serve an empty partition after a crash. The map must have been read after the node registered,
-    /// so that no earlier move can still assign the partition to this node. The owner must also confirm
-    /// that it has the data, in case the map is wrong.
+    /// serve an empty partition after a crash. The current map must have been read after this node
+    /// registered, so that no earlier move can still assign the partition to this node. As a
+    /// safeguard against a wrong map, the partition's owner must also confirm that it has the data.
     /// </summary>
     private async Task DeleteForeignAsync(PlacementMap remembered)
     {

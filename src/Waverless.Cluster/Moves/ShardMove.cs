@@ -6,10 +6,10 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// One move of shards from this node to another node. First, all data is copied while commits
+/// One move of shards from this node to a target node. First, all data is copied while commits
 /// continue. Records that changed meanwhile are copied in several more rounds. Then the shards are
-/// closed, the remaining changes are copied, and the map is changed. The target owns the shards from
-/// the moment the map changes.
+/// closed, the remaining changes are copied, and the placement map is changed. The target owns the
+/// shards from the moment the map changes.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="shards">The shards to move.</param>
@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // The move may have paused the shards' events without closing the shards yet. Close the
-        // shards in that case too.
+        // Close the shards even if the move failed before closing them, because their events may
+        // already be paused.
         Close();
     }
 
@@ -125,7 +125,8 @@ internal sealed class ShardMove(
 
         parts.Passed(MoveStep.Fenced);
 
-        // Drops events and deadlines that were added during the fencing.
+        // Drops the events and deadlines that commits added to memory while the shards were being
+        // fenced.
         Drop();
     }
 
@@ -242,8 +243,8 @@ internal sealed class ShardMove(
     }
 
     /// <summary>
-    /// Changes the map in the metadata. If the outcome of an attempt is unknown, the metadata is
-    /// read until the outcome is clear. The shards stay closed until then.
+    /// Changes the placement map in the cluster's metadata. If the outcome of an attempt is unknown,
+    /// the metadata is read until the outcome is clear. The shards stay closed until then.
     /// </summary>
     /// <exception cref="MoveFailedException">The map was not changed, and will not be.</exception>
     private async Task ChangeMapAsync(ulong theirs)
@@ -260,7 +261,7 @@ internal sealed class ShardMove(
             }
             catch (StorageException)
             {
-                // It is unknown whether the map was changed. The next attempt reads the map again.
+                // The placement map may or may not have changed. The next attempt reads it again.
             }
 
             await Task.Delay(MoveLimits.RetryPause, parts.Time, parts.Stopping);
@@ -269,9 +270,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read the target node's record before the map. If the target has begun to leave, no earlier
-        // attempt to change the map can still succeed, so the map that is read afterwards shows the
-        // final outcome.
+        // Read the target node's record before the placement map. If the target has begun to leave,
+        // no earlier attempt to change the map can still succeed, so the map that is read afterwards
+        // shows the final outcome.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -305,8 +306,9 @@ internal sealed class ShardMove(
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The node has registered again. Earlier attempts to change the map required the
-                // node's previous registration, so none of those attempts can still succeed.
+                // The source or target node has registered again. Earlier attempts to change the
+                // placement map required that node's previous registration, so none of those attempts
+                // can still succeed.
                 throw new MoveFailedException(
                     $"node {greeting.Node} registered again during the move"
                 );

@@ -137,7 +137,7 @@ internal sealed class RoutedEngine(
                 continue;
             }
 
-            // Ends when the partition has moved to another node.
+            // This loop ends when the partition moves to another node.
             await foreach (var change in inner.WatchAsync(p, place.After, ct))
             {
                 if (place.Take(change))
@@ -361,8 +361,9 @@ internal sealed class RoutedEngine(
                     ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.WhyClosed(p));
             }
 
-            // When a partition changes its owner, the events that this commit completes run again. Do
-            // not forward this commit, because the new owner would accept the commits of both runs.
+            // If the partition has a new owner, the events that this commit completes run again
+            // there. Do not forward this commit: the new owner would accept both this commit and the
+            // commit of the repeated run.
             if (commit.Ownership is { } ownership && (ownership.IsOver || !homes.IsLocal(p)))
             {
                 return doubt

@@ -72,7 +72,8 @@ internal sealed class HistoryQueue(
             TaskCompletionSource? flush;
             lock (_gate)
             {
-                // Callers that have requested a flush so far wait for this batch only.
+                // Pending flush requests complete after this batch. They do not wait for later
+                // records.
                 (flush, _flush) = (_flush, null);
                 if (_waiting.Count == 0)
                 {

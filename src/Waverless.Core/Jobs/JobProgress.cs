@@ -4,7 +4,7 @@ namespace Waverless.Jobs;
 
 /// <summary>
 /// Stores the progress that one attempt of a job reports. Frequent reports are combined. The commit
-/// that ends the job contains the last one. Thread-safe.
+/// that ends the job contains the last report. Thread-safe.
 /// </summary>
 internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
 {

@@ -1,8 +1,8 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// A key with its value. The entry owns its memory. Small entries of the same page share arrays of
-/// 16 KiB.
+/// A key with its value. The entry's memory stays valid and need not be released. Small entries of
+/// the same page share arrays of 16 KiB.
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>

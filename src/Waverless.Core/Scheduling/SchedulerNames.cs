@@ -12,8 +12,8 @@ public static class SchedulerNames
     public const string Hash = "hash";
 
     /// <summary>
-    /// Selects the same node for the same key or function, in proportion to the weights of the
-    /// nodes.
+    /// Selects the same node for the same key or function. Each node receives a share of the keys and
+    /// functions that is proportional to its weight.
     /// </summary>
     public const string Straw2 = "straw2";
 

@@ -153,8 +153,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
     }
 
     /// <summary>
-    /// Returns the current name of the function whose former name is given. Null if no function had that
-    /// name.
+    /// Returns the current name of the function that was formerly called <paramref name="name"/>.
+    /// Null if no function had that name.
     /// </summary>
     private static string? Renamed(AppManifest manifest, string name) =>
         manifest.Functions.FirstOrDefault(function => function.FormerNames.Contains(name))?.Name;

@@ -94,7 +94,9 @@ internal static class UnrecordedEffects
             ? method.Parameters[0].Type
             : use.Member.ContainingType;
 
-    /// <summary>Returns whether a method returns a task that cannot come from the context.</summary>
+    /// <summary>
+    /// Returns whether a method returns a task that cannot come from the workflow context.
+    /// </summary>
     private static bool CreatesTask(MemberUse use, WorkflowCode code)
     {
         // Checks the return type of the generic definition. A collection method that returns a stored
@@ -120,8 +122,8 @@ internal static class UnrecordedEffects
     }
 
     /// <summary>
-    /// Returns whether an object was created with the context, or completes its tasks on the workflow's
-    /// thread.
+    /// Returns whether an object received the workflow context when it was created, or completes its
+    /// tasks on the workflow's thread.
     /// </summary>
     private static bool BelongsToWorkflow(IOperation value, WorkflowCode code)
     {

@@ -14,8 +14,8 @@ namespace Waverless.Processes.Checkpoints;
 internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartFiles
 {
     /// <summary>
-    /// Key of the environment that the archive is valid for. Constant, because the JVM itself
-    /// checks whether an archive matches its version.
+    /// Compatibility key that is stored with the archive. The key is constant, because the JVM itself
+    /// checks whether an archive matches the JVM's version.
     /// </summary>
     private const string Use = "classes";
 

@@ -85,7 +85,7 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
 
     private async Task<string?> TellAsync()
     {
-        // A JDK without CRaC rejects the option and exits with an error.
+        // A JDK without CRaC rejects the checkpoint option and exits with an error.
         string[] arguments = [CheckpointTo + Path.GetTempPath(), "-version"];
         string? obstacle;
         try

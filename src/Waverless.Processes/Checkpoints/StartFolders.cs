@@ -20,8 +20,8 @@ internal sealed class StartFolders(string root, long bytesMax, TimeProvider time
     private readonly HashSet<string> _used = [];
 
     /// <summary>
-    /// Returns the folder of an app version, with the files from earlier runs of the node. Returns
-    /// an empty folder if the same version is already loaded and uses the folder.
+    /// Returns the folder of an app version, with the files from earlier runs of the node. If a
+    /// loaded copy of the same version already uses that folder, returns a new, empty folder instead.
     /// </summary>
     /// <param name="app">Name of the app.</param>
     /// <param name="key">

@@ -5,8 +5,8 @@ using Waverless.Runtime;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// A loaded app that uses the library of the original Waverless. Its writes are committed
-/// immediately, and its responses contain the time of the call. Thread-safe.
+/// A loaded app that uses the library of the original Waverless. The app's writes are committed
+/// immediately. The time at which a call started is added to the call's response. Thread-safe.
 /// </summary>
 /// <param name="app">App that runs the process.</param>
 /// <param name="time">Clock of the node.</param>

@@ -21,7 +21,8 @@ internal static class CopyReader
 
     private const int FlushBytes = SegmentBytes / 8;
 
-    // The signature and the flags are followed by the length of an extension, which is always 0.
+    // The header of a binary COPY consists of a signature, flags and the length of a header
+    // extension. That length is always 0.
     private const int HeaderBytes = 19;
 
     /// <summary>Reads all records.</summary>

@@ -20,9 +20,9 @@ internal sealed class PostgresLog(
 ) : ISharedLog
 {
     /// <summary>
-    /// Minimum mean value size in bytes at which a checkpoint is read in key order, which lets the
-    /// engine write it faster. For many small records, sorting in the database takes more time than it
-    /// saves.
+    /// Threshold for the average size of a checkpoint's values, in bytes. From this size on, the
+    /// checkpoint is read in key order, which lets the engine write it faster. For many small
+    /// records, sorting in the database takes more time than it saves.
     /// </summary>
     private const long OrderedValueBytesMin = 32 * 1024;
 

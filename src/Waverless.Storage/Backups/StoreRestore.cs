@@ -33,7 +33,8 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
             Reached?.Invoke(RestoreStep.Stamped);
             Failpoints.Pass(Failpoint.RestoreStamped);
 
-            // The old store may have been opened by another process during the copy.
+            // This call throws if another process opened the old store during the copy and still uses
+            // it.
             RocksFolder.IncarnationOf(store);
         }
         catch (Exception e) when (e is StorageException or OperationCanceledException)

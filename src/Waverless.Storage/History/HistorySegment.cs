@@ -210,7 +210,10 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
 
     public void Delete() => File.Delete(_path);
 
-    /// <summary>Returns the start of the first record, then the end of each record.</summary>
+    /// <summary>
+    /// Returns the offset at which the first record starts, followed by the end offset of each
+    /// record.
+    /// </summary>
     private static List<int> EndsOf(ReadOnlySpan<byte> read)
     {
         var ends = new List<int> { HeadBytes };

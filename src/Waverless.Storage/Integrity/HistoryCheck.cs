@@ -56,7 +56,10 @@ internal sealed class HistoryCheck(
         }
     }
 
-    /// <summary>Sets the floor of the change log, which the first record must follow.</summary>
+    /// <summary>
+    /// Reads the stored revision after which the change log starts. The log's first record must have
+    /// the next revision.
+    /// </summary>
     public void SetFloor(ReadOnlySpan<byte> value)
     {
         if (value.Length != sizeof(ulong))

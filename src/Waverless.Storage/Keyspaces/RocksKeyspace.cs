@@ -76,7 +76,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         }
         catch (Exception e) when (e is RocksDbException or ObjectDisposedException)
         {
-            // The next compactions free the space.
+            // Ignore the error. Later compactions free the space of the files that were not deleted.
         }
     }
 

@@ -32,12 +32,13 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     public ReadOnlyMemory<byte> Records { get; set; }
 
     /// <summary>
-    /// The engine's copy of the partition before the group. Null if the commits change nothing.
+    /// Snapshot of the partition before this group of commits was applied. Null if the commits change
+    /// nothing.
     /// </summary>
     public SharedView? Before { get; set; }
 
     /// <summary>
-    /// Whether the group's events were released to run before the log confirmed the group.
+    /// Whether the group's events were allowed to start before the shared log confirmed the group.
     /// </summary>
     public bool IsAnnounced { get; set; }
 
@@ -48,7 +49,8 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 
     /// <summary>
-    /// Returns the results to functions that may continue before the log has confirmed the group.
+    /// Reports the result of each applied commit before the shared log has confirmed the group. Only
+    /// functions that are allowed to continue early receive a result.
     /// </summary>
     public void AnswerEarly()
     {

@@ -1,6 +1,6 @@
 namespace Waverless.Storage.Recovery;
 
-/// <summary>Expected extent of a store's write-ahead log.</summary>
+/// <summary>Describes how much data a store's write-ahead log is expected to contain.</summary>
 /// <param name="Last">
 /// Sequence number of the last change that the store must contain. After a restart of the system,
 /// this is the last change that was synced to disk. 0 if it is unknown.

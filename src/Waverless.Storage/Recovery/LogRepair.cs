@@ -33,8 +33,8 @@ internal sealed class LogRepair(string folder)
             // interrupted repair can be run again.
             Cut(damage);
 
-            // The previous incarnation may be lost. Incarnations are times in seconds, so the
-            // current time gives a higher number.
+            // The store's previous incarnation number may be lost. These numbers are timestamps in
+            // seconds, so the current time gives a higher number.
             RestoreStamp.Write(_store, StoreIdentity.NextIncarnation(now, previous: 0), now);
             File.Delete(Path.Combine(_store, LogMark.FileName));
             FolderSync.Flush(_store);

@@ -10,9 +10,7 @@ internal interface IStreamBody
     /// <summary>Number of bytes that must be reserved at the start of each write.</summary>
     int HeadRoom { get; }
 
-    /// <summary>
-    /// Reads the available data. Returns 0 if the other node has completed its direction.
-    /// </summary>
+    /// <summary>Reads the available data. Returns 0 if the other node has finished writing.</summary>
     /// <exception cref="Wires.WireException">
     /// The stream was reset, or the connection was lost.
     /// </exception>

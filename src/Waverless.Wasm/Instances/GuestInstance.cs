@@ -31,7 +31,8 @@ internal unsafe struct GuestInstance
     private bool _hasMemory;
 
     /// <summary>
-    /// Creates the store with its limits and the callback that checks the deadline.
+    /// Creates the Wasmtime store, with its limits and a callback that checks the invocation's
+    /// deadline.
     /// </summary>
     internal void Open(nint engine, GuestContext guest, long memoryBytesMax)
     {
@@ -42,7 +43,7 @@ internal unsafe struct GuestInstance
         StoreNative.SetEpochDeadline(_context, 1);
     }
 
-    /// <summary>Frees the store. Does nothing if there is none.</summary>
+    /// <summary>Frees the Wasmtime store. Does nothing if there is none.</summary>
     internal void Close()
     {
         if (_store != 0)
@@ -85,7 +86,7 @@ internal unsafe struct GuestInstance
     internal readonly bool Initialize(byte[] export, out NativeFailure failure) =>
         Call(export, 0, default, out failure);
 
-    /// <summary>Sets the memory that the context's host functions use.</summary>
+    /// <summary>Makes the host functions of a guest context use this instance's memory.</summary>
     internal readonly void Bind(GuestContext guest) => guest.Bind(_context, _memory, _hasMemory);
 
     /// <summary>Restarts the epoch checks for the next invocation of a reused instance.</summary>

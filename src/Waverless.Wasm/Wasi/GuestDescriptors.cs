@@ -12,7 +12,7 @@ internal sealed class GuestDescriptors
     /// <summary>First descriptor after the standard streams.</summary>
     internal const int First = 3;
 
-    /// <summary>Maximum number of open files, including the first two descriptors.</summary>
+    /// <summary>Maximum number of open files, including the two preopened folders.</summary>
     internal const int FilesMax = 64;
 
     private static readonly string[] Roots = ["/", "/files"];

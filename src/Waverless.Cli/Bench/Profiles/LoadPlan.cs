@@ -3,7 +3,9 @@ using Waverless.Cli.Bench.Load;
 namespace Waverless.Cli.Bench.Profiles;
 
 /// <summary>A validated load profile.</summary>
-/// <param name="Stages">Numbers of users over time, beginning with 0.</param>
+/// <param name="Stages">
+/// Stages that set the number of users over time. The first stage starts with 0 users.
+/// </param>
 /// <param name="Calls">Calls that users make.</param>
 internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<PlannedCall> Calls)
 {
@@ -30,7 +32,10 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
         return 0;
     }
 
-    /// <summary>Selects a call, weighted by the shares of the calls.</summary>
+    /// <summary>
+    /// Returns the index of a call. The probability of each call is proportional to its
+    /// <see cref="PlannedCall.Share"/>.
+    /// </summary>
     /// <param name="at">Position between 0 and 1.</param>
     public int Select(double at)
     {

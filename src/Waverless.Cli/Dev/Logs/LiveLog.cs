@@ -15,7 +15,8 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     private static readonly TimeSpan ShowEvery = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Maximum time for which log lines are held back, because a later failure message may repeat them.
+    /// Maximum time for which log lines are held back. The delay lets the log omit lines that a later
+    /// failure message repeats.
     /// </summary>
     private static readonly TimeSpan HoldMax = TimeSpan.FromSeconds(1);
 

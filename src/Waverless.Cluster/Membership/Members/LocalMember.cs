@@ -18,7 +18,10 @@ internal sealed class LocalMember(ulong boot, MemberProfile profile)
 
     public bool HasLeft => Record.Health == MemberHealth.Left;
 
-    /// <summary>Refutes a claim about this node by raising the incarnation.</summary>
+    /// <summary>
+    /// Refutes another node's report that this node is suspected or has failed, by raising this
+    /// node's incarnation above the reported one.
+    /// </summary>
     public void Object(MemberRecord claim) =>
         Record = Record with { Incarnation = claim.Incarnation + 1 };
 

@@ -238,8 +238,8 @@ internal sealed class AppDeployer(
 
     private Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
-        // Deployments are often followed by a call, and the first calls of a function run on a
-        // guest thread. This wakes up a thread while the artifact is loaded.
+        // Wake a guest thread while the artifact is loading. A deployment is often followed by a
+        // call, and the first calls of a function run on a guest thread.
         threads.Anticipate();
         return loader.LoadAsync(version, ct);
     }

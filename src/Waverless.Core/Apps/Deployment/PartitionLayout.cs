@@ -19,7 +19,7 @@ internal sealed class PartitionLayout
     /// </param>
     public PartitionLayout(int count, IEnumerable<PartitionRule> rules)
     {
-        // With a single partition, the placeholders have no effect.
+        // With a single partition, partition rules have no effect.
         Rules =
             count == 1 ? [] : [.. rules.OrderBy(rule => rule.Pattern.Text, StringComparer.Ordinal)];
         _partitioner = new KeyPartitioner(count, Rules);
@@ -84,8 +84,8 @@ internal sealed class PartitionLayout
     }
 
     /// <summary>
-    /// Describes the settings as they are written in a manifest. Omits rules that both layouts
-    /// contain.
+    /// Describes this layout in the syntax of a manifest. If <paramref name="other"/> has the same
+    /// number of partitions, the rules that it also contains are omitted.
     /// </summary>
     public string Describe(PartitionLayout other)
     {

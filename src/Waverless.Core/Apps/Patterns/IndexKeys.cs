@@ -1,8 +1,9 @@
 namespace Waverless.Apps;
 
 /// <summary>
-/// Keys that contain the indexes of entities. Index keys change whenever the entities do, so they trigger a
-/// function only if the literal prefix of its pattern selects them explicitly.
+/// Keys that contain the indexes of entities. Index keys change together with the entities. To avoid
+/// unwanted invocations, an index key triggers a function only if the function's key pattern begins
+/// with <see cref="Prefix"/>.
 /// </summary>
 internal static class IndexKeys
 {

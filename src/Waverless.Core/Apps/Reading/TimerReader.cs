@@ -18,7 +18,8 @@ internal static class TimerReader
         var zone = scalars.Text(fields["zone"], CronSyntax.ExpectedZone) ?? CronSyntax.Utc;
         if (!CronSyntax.TryFindZone(zone, out _, out var reason))
         {
-            // The reason contains no "; expected" if the machine has no time zone data.
+            // The error text usually has the form "problem; expected value". The second part is
+            // missing if the machine has no time zone data.
             var parts = reason.TrimEnd('.').Split("; expected ");
             errors.Add(fields["zone"]!.Value, parts[0], parts.ElementAtOrDefault(1));
             zone = CronSyntax.Utc;

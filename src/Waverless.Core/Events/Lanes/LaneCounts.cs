@@ -5,7 +5,9 @@ namespace Waverless.Events;
 /// </summary>
 /// <param name="Ready">Number of events that are waiting to run.</param>
 /// <param name="Postponed">Number of events that wait for a retry or are being retried.</param>
-/// <param name="Delayed">Number of delayed messages that are ready and have not ended.</param>
+/// <param name="Delayed">
+/// Number of delayed messages that are due but not completely processed yet.
+/// </param>
 internal readonly record struct LaneCounts(int Ready, int Postponed, int Delayed)
 {
     /// <summary>

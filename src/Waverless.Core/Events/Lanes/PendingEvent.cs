@@ -68,7 +68,7 @@ internal sealed class PendingEvent
     /// <summary>Tag of the job that the event runs. Null if the event is not a job.</summary>
     public JobTag? Job { get; }
 
-    /// <summary>The current attempt of the job. Null if there is none.</summary>
+    /// <summary>The current attempt of the job that the event runs. Null if there is none.</summary>
     public JobRun? Run { get; set; }
 
     /// <summary>

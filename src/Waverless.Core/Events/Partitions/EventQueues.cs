@@ -101,7 +101,9 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         Wake();
     }
 
-    /// <summary>Writes the remaining completions after the last event has ended.</summary>
+    /// <summary>
+    /// Commits the event completions that are not stored yet. Called after the last event has ended.
+    /// </summary>
     public async Task FlushAsync()
     {
         var inboxes = _inboxes

@@ -21,7 +21,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMilliseconds(100);
 
-    // Events that their target has accepted, but whose records still exist in this partition.
+    // Events that the target partition has accepted, but whose records still exist in this partition.
     private readonly HashSet<EventPosition> _accepted = [];
 
     // 0: idle. 1: sending. 2: sending, and new events have been added.

@@ -9,14 +9,14 @@ namespace Waverless.Events;
 internal sealed class ValuePrefetchPolicy
 {
     /// <summary>
-    /// Number of consecutive unread values after which only one in <see cref="TryEvery"/> events
-    /// includes its value.
+    /// Number of consecutive prefetched values that the function can leave unread. After that, only
+    /// one in <see cref="TryEvery"/> events includes its key's value.
     /// </summary>
     public const int UselessMax = 8;
 
     /// <summary>
-    /// Interval, in events, at which a value is still sent after too many unread values. This
-    /// detects when the function starts to read values again.
+    /// Interval, in events, at which a value is still prefetched for a function that has stopped
+    /// reading prefetched values. These values reveal when the function starts to read them again.
     /// </summary>
     public const int TryEvery = 64;
 

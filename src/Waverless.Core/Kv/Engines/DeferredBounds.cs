@@ -18,7 +18,8 @@ internal sealed record DeferredBounds
     public long MessagesMax { get; init; } = MessagesMaxDefault;
 
     /// <summary>
-    /// Returns the limits for host code (<paramref name="isRoot"/>) or for functions.
+    /// Returns the limits for host code if <paramref name="isRoot"/> is true, otherwise the limits
+    /// for functions.
     /// </summary>
     public DeferredCounts For(bool isRoot) =>
         isRoot

@@ -5,8 +5,8 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Starts the correction of stored times when the clock is set back, or when the clock was ahead
-/// before the node started.
+/// Detects that the clock was set back, or that it was ahead before the node started. In both cases,
+/// corrects the times that are stored in the node's partitions.
 /// </summary>
 internal sealed class ClockGuard : IDisposable
 {
@@ -14,8 +14,8 @@ internal sealed class ClockGuard : IDisposable
     private static readonly TimeSpan FailedPause = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Minimum time in milliseconds by which the clock must be set back to start a correction.
-    /// Smaller steps are normal when the clock is synchronized.
+    /// Minimum time in milliseconds by which the clock must be set back before stored times are
+    /// corrected. Smaller steps are normal when the clock is synchronized.
     /// </summary>
     private const long StepMinMs = 1_000;
 
@@ -78,7 +78,10 @@ internal sealed class ClockGuard : IDisposable
         }
     }
 
-    /// <summary>Starts the recorded corrections, and starts to monitor the clock.</summary>
+    /// <summary>
+    /// Starts to monitor the clock. Also starts to correct the stored times of each partition that is
+    /// marked as written while the clock was ahead.
+    /// </summary>
     public void Start()
     {
         _seenMs = _parts.NowMs;

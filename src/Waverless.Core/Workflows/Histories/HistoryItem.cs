@@ -57,7 +57,7 @@ internal enum HistoryKind : byte
     Abandoned = 39,
 }
 
-/// <summary>A step of a workflow, or an input that its code has received.</summary>
+/// <summary>A step of a workflow, or an input that the workflow's code has received.</summary>
 /// <param name="Kind">Kind of the item.</param>
 /// <param name="Step">
 /// Number of the step. For an input, the step that it belongs to, or 0. Numbers are never reused.

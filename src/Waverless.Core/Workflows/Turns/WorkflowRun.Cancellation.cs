@@ -23,7 +23,10 @@ internal sealed partial class WorkflowRun
 
     public CancellationToken Cancellation => _cancellation.Token;
 
-    /// <summary>Whether a cancellation has an effect. Compensations cannot be cancelled.</summary>
+    /// <summary>
+    /// Whether the workflow can still be cancelled. False if it was already cancelled, is running its
+    /// compensations, or has ended.
+    /// </summary>
     public bool CanBeCancelled => !_isCancelRequested && _undoing is null && !IsOver;
 
     /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
@@ -54,9 +57,9 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Returns whether a pending cancellation prevents a step of this kind from starting. Writes and markers
-    /// are normally still allowed: the workflow's code does not await them, so it could not detect that they
-    /// were skipped.
+    /// Returns whether a pending cancellation prevents a step of this kind from starting. Version and
+    /// change markers are always allowed, and writes are allowed unless the run was abandoned. The
+    /// workflow's code does not await these steps, so it could not detect that they were skipped.
     /// </summary>
     private bool IsStopped(HistoryKind kind) =>
         kind switch

@@ -214,8 +214,8 @@ internal sealed partial class WorkflowTurn(
     /// </summary>
     private void Keep(LoadedWorkflow? loaded)
     {
-        // A workflow whose own code has resolved services is not cached. The services are disposed when the
-        // turn ends, so the code must be replayed to resolve them again.
+        // A workflow is not cached if its code has resolved services outside a step. The services are
+        // disposed when the turn ends, so the code must be replayed to resolve them again.
         if (
             loaded is { Run: { IsOver: false, Trouble: null }, Records.Waiting: [] }
             && _ownScope is null
@@ -227,7 +227,10 @@ internal sealed partial class WorkflowTurn(
         }
     }
 
-    /// <summary>Passes an input to the code, unless its step has already ended.</summary>
+    /// <summary>
+    /// Passes an input to the workflow's code, unless the input belongs to a step that has already
+    /// ended.
+    /// </summary>
     private async ValueTask DeliverAsync(HistoryItem item)
     {
         if (item.Kind == HistoryKind.Cancelled && _run.CanBeCancelled)
@@ -242,8 +245,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Ends the turn by adding the workflow's new status to the commit. The status is unfinished,
-    /// ended or continued as new.
+    /// Adds the workflow's new status to the turn's commit. The workflow is either still unfinished,
+    /// has ended, or restarts with <c>ContinueAsNew</c>.
     /// </summary>
     private void Conclude(bool isPaused)
     {

@@ -60,7 +60,8 @@ internal static class InjectedArgument
             : context => context.Services.GetRequiredKeyedService(type, key);
     }
 
-    // Containers resolve IEnumerable<T> for any T, so the element type must be registered.
+    // For IEnumerable<T>, checks whether T is registered, because containers resolve IEnumerable<T>
+    // for any T.
     private static bool IsRegistered(Type type, IServiceProviderIsService? known)
     {
         if (known is null || PayloadArgument.IsPlain(type))
