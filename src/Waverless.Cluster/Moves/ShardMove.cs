@@ -283,7 +283,7 @@ internal sealed class ShardMove(
         if (found.Map.Epoch < parts.Homes.Map.Epoch)
         {
             throw new MoveFailedException(
-                "the map in the metadata is older than the map of this node"
+                "the placement map in the metadata is older than this node's copy"
             );
         }
 
