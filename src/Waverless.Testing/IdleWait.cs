@@ -20,7 +20,8 @@ internal sealed class IdleWait(TestSession session, Node node)
 
     /// <summary>Waits until all work that is due at the current time has finished.</summary>
     /// <param name="canMove">
-    /// Whether the clock is advanced next. If so, functions that wait for a timer count as idle.
+    /// Whether the caller will advance the clock after this wait. If so, functions that wait for a
+    /// timer count as idle.
     /// </param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="TimeoutException">The node is still busy after the time limit.</exception>

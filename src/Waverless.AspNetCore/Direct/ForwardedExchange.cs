@@ -13,7 +13,7 @@ internal sealed class ForwardedExchange(
     ForwarderRequestConfig config
 ) : HttpTransformer, IHttpExchange
 {
-    // A placeholder. Connections always lead to the app's process.
+    // The host name is a placeholder, because every connection goes to the app's process.
     private const string Server = "http://app";
 
     private string _call = "";
@@ -78,8 +78,8 @@ internal sealed class ForwardedExchange(
         FunctionAnswer.AddHeaders(httpContext);
         if (proxyResponse?.Content.Headers.ContentType?.MediaType == MediaType.Events)
         {
-            // Send the headers now. Otherwise, the caller would receive them only with the first
-            // event.
+            // Send the headers now. Otherwise, the caller would not receive them until the first
+            // server-sent event.
             await httpContext.Response.Body.FlushAsync(cancellationToken);
         }
 

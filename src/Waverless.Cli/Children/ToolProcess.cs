@@ -105,7 +105,8 @@ internal sealed class ToolProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns the path of the dotnet program that runs this process. It may not be in the PATH.
+    /// Returns the path of the dotnet executable that runs this process, because that executable
+    /// might not be on the PATH.
     /// </summary>
     private static string Dotnet()
     {

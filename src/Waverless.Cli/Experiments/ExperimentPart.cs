@@ -3,12 +3,14 @@ namespace Waverless.Cli.Experiments;
 /// <summary>Groups of experiments that can be run separately.</summary>
 internal enum ExperimentPart
 {
-    /// <summary>The same workloads in each runtime.</summary>
+    /// <summary>Experiments that run the same workloads in each runtime.</summary>
     Runtimes,
 
-    /// <summary>The notes application on one node.</summary>
+    /// <summary>Experiments that run a sample app for notes on one node.</summary>
     Notes,
 
-    /// <summary>The notes application on three nodes, with each scheduler.</summary>
+    /// <summary>
+    /// Experiments that run a sample app for notes on three nodes, once with each scheduler.
+    /// </summary>
     Cluster,
 }

@@ -9,8 +9,8 @@ internal static class MemberText
     private const string Milliseconds = "Ms";
 
     /// <summary>
-    /// Members that contain a time. Others, such as payloads, may look like a time too but are not
-    /// formatted.
+    /// Names of the JSON members that are formatted as times. Other members, such as payloads, are
+    /// not formatted as times even if their values look like times.
     /// </summary>
     private static readonly string[] Times =
     [

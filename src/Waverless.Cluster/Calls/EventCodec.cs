@@ -55,7 +55,9 @@ internal static class EventCodec
         return new PendingEvent(home, position, state, record);
     }
 
-    /// <summary>Returns the value that was sent with an event, or null if there was none.</summary>
+    /// <summary>
+    /// Returns the value of the event's key if the request contains that value. Otherwise, returns null.
+    /// </summary>
     public static CarriedValue? ValueOf(RunRequest wire, PendingEvent pending) =>
         wire.Value is { } value
             ? new CarriedValue(
@@ -69,7 +71,9 @@ internal static class EventCodec
 
     /// <summary>Encodes the outcome of a run.</summary>
     /// <param name="outcome">The outcome.</param>
-    /// <param name="isJob">Whether the owner stores the response as the result of a job.</param>
+    /// <param name="isJob">
+    /// Whether the node that owns the event's partition stores the response as the result of a job.
+    /// </param>
     public static RunReply Encode(in FunctionOutcome outcome, bool isJob = false)
     {
         var wire = new RunReply

@@ -29,7 +29,7 @@ internal sealed class NodeLossNotifier
     }
 
     /// <summary>
-    /// Cancels the requests to nodes that are missing in a new view of the cluster.
+    /// Applies a new membership view, and cancels the requests to nodes that are gone or have restarted.
     /// </summary>
     public void Learn(MembershipView view)
     {
@@ -42,7 +42,7 @@ internal sealed class NodeLossNotifier
                 _lives[member.Id] = member.Boot;
             }
 
-            // A node that was unknown when the request began cannot be reported as lost.
+            // Requests whose target node was unknown when they began (Life is 0) are not cancelled.
             gone =
             [
                 .. _waiting.Where(waiting =>

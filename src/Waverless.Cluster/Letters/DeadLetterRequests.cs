@@ -9,12 +9,12 @@ using Action = Waverless.Cluster.Messages.Wire.DeadLetterRequest.Types.Action;
 
 namespace Waverless.Cluster.Letters;
 
-/// <summary>Lists, replays and drops this node's dead letters for other nodes.</summary>
+/// <summary>Handles requests from other nodes to list, replay or drop this node's dead letters.</summary>
 internal sealed class DeadLetterRequests(IDeadLetters letters)
 {
     /// <summary>
-    /// Maximum size of a page. A record can be as large as 1 MB, so records that do not fit are
-    /// left for the next page.
+    /// Maximum size of a page in bytes. Dead letters that do not fit are left for the next page. A
+    /// single dead letter can be as large as 1 MB.
     /// </summary>
     private const int PageBytesMax = 2 * 1024 * 1024;
 

@@ -2,7 +2,9 @@ using Waverless.Locks;
 
 namespace Waverless.Cluster.Locking;
 
-/// <summary>A lock, or a place in its queue, that another node has requested.</summary>
+/// <summary>
+/// Another node's request for a lock. The request either holds the lock or waits for it.
+/// </summary>
 internal sealed class RemoteLockRequest(LockHolder holder, long now)
 {
     public LockHolder Holder => holder;

@@ -22,10 +22,12 @@ internal enum MoveStep
     /// </summary>
     Sent,
 
-    /// <summary>The target has checked and stored all data. The map is still unchanged.</summary>
+    /// <summary>
+    /// The target has checked and stored all data. The placement map is still unchanged.
+    /// </summary>
     Finished,
 
-    /// <summary>The map was changed. No node has read the new map yet.</summary>
+    /// <summary>The placement map was changed. No node has read the new map yet.</summary>
     MapChanged,
 
     /// <summary>
@@ -53,7 +55,7 @@ internal enum MoveStep
     /// </summary>
     ImportFinished,
 
-    /// <summary>The new map is on disk. The node does not serve its new shards yet.</summary>
+    /// <summary>The new placement map is on disk. The node does not serve its new shards yet.</summary>
     Remembered,
 
     /// <summary>The events of a shard were loaded. The shard is still closed.</summary>

@@ -37,8 +37,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     }
 
     /// <summary>
-    /// Discards imports that have stalled. Before that, this node renews its registration in the
-    /// cluster's metadata, which prevents the moves of these imports from succeeding later.
+    /// Discards imports that have stalled. This node first renews its registration in the cluster's
+    /// metadata, so that the stalled moves cannot succeed later.
     /// </summary>
     /// <exception cref="StorageException">
     /// The store has failed, or the metadata is unavailable.
@@ -93,7 +93,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     private bool IsIdle(ShardImport import) =>
         parts.Time.GetElapsedTime(import.Used) > MoveLimits.ImportIdleMax;
 
-    /// <summary>Waits until no other request starts or discards an import.</summary>
+    /// <summary>Waits for the exclusive right to start or discard imports.</summary>
     private async Task BeginTurnAsync(CancellationToken ct)
     {
         while (Interlocked.Exchange(ref _isBeginning, 1) != 0)
@@ -263,8 +263,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     }
 
     /// <summary>
-    /// Discards unfinished imports of the same shards, and those without progress. Returns false if
-    /// there are still too many imports.
+    /// Discards unfinished imports that have stalled or that include any of the given shards.
+    /// Returns false if there are still too many imports.
     /// </summary>
     private bool MakeRoom(HashSet<int> shards)
     {

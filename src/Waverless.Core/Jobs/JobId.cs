@@ -10,8 +10,8 @@ namespace Waverless.Jobs;
 /// <c>0193e47ab21c7f3a9c1d2e3f4a5b6c7d-3.mail</c>.
 /// </summary>
 /// <param name="Key">
-/// Time of the creation in milliseconds, a counter and a random number, in hexadecimal digits. Later
-/// jobs have higher keys.
+/// The job's creation time in milliseconds, a counter and a random number, in hexadecimal digits.
+/// Later jobs have higher keys.
 /// </param>
 /// <param name="Home">Partition in which the function of the job runs.</param>
 internal readonly record struct JobId(string Key, PartitionId Home)
@@ -19,7 +19,7 @@ internal readonly record struct JobId(string Key, PartitionId Home)
     public const int KeyChars = 32;
     private const int TimeChars = 12;
 
-    /// <summary>Time of the creation in Unix milliseconds.</summary>
+    /// <summary>Time at which the job was created, in Unix milliseconds.</summary>
     public long CreatedMs =>
         long.Parse(
             Key.AsSpan(0, TimeChars),

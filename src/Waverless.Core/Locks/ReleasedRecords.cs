@@ -9,8 +9,8 @@ namespace Waverless.Locks;
 internal sealed class ReleasedRecords
 {
     /// <summary>
-    /// Maximum number of lock records that are queued for deletion. Older records are deleted only when
-    /// their leases expire.
+    /// Maximum number of lock records that are queued for deletion. At this limit, the oldest
+    /// record leaves the queue and is not deleted until its lease expires.
     /// </summary>
     public const int WaitingMax = 512;
 

@@ -87,7 +87,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
             var current = catalog.Current.Apps.GetValueOrDefault(app)?.Manifest;
             if (!ReferenceEquals(current, next))
             {
-                // The cluster has deployed another version of the app since this node started.
+                // Skip the app, because the cluster has deployed another version since this node started.
                 continue;
             }
 
@@ -123,8 +123,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the partition layout of the stored data of an app that is not deployed yet. Null if the
-    /// layout is unknown, because the data was written before layouts were recorded.
+    /// For an app that is not deployed yet, returns the partition layout with which its data was stored.
+    /// Null if the layout is unknown, because the data was written before layouts were recorded.
     /// </summary>
     private PartitionLayout? BeforeStart(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)

@@ -17,8 +17,8 @@ public static class FunctionContextMessageExtensions
     /// <summary>Sends a message to another function.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="function">
-    /// Function that receives messages and is declared with <c>Sends</c>, as <c>app/function</c>,
-    /// or just the name of a function of the same app.
+    /// Address of the receiving function: <c>app/function</c>, or just the function name within the same
+    /// app. The receiver must accept messages, and the sender must declare it with <c>Sends</c>.
     /// </param>
     /// <param name="payload">Content of the message. It is copied.</param>
     /// <param name="options">

@@ -42,7 +42,9 @@ internal sealed class AppOrder
 
     public ReadOnlySpan<int> Nodes => _nodes;
 
-    /// <summary>The straw2 value of each node, scaled to a mean of about 1.</summary>
+    /// <summary>
+    /// The straw2 hash value by which the app ranks each node, scaled to a mean of about 1.
+    /// </summary>
     public ReadOnlySpan<float> Draws => _draws;
 
     private double Scale { get; }

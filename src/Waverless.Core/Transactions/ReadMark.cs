@@ -5,7 +5,7 @@ namespace Waverless.Transactions;
 /// <param name="Number">Revision number of the value. 0 if the revision does not matter.</param>
 internal readonly record struct ReadMark(ReadKind Kind, ulong Number)
 {
-    /// <summary>Returns the state that a read has found.</summary>
+    /// <summary>Returns the state of a key as a read has found it.</summary>
     public static ReadMark OfRead(bool found, ulong number) =>
         found ? new ReadMark(ReadKind.Revision, number) : new ReadMark(ReadKind.Absent, 0);
 }

@@ -12,7 +12,7 @@ internal sealed class ReadSet(FunctionAddress function)
 {
     private readonly List<(KvKey From, KvKey To)> _ranges = [];
 
-    // Created for the second key, because most runs read only one.
+    // The dictionary is not created until a second key is recorded, because most runs read only one key.
     private Dictionary<KvKey, ReadMark>? _marks;
     private (KvKey Key, ReadMark Mark)? _only;
 

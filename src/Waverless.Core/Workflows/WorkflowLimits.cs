@@ -25,7 +25,7 @@ internal static class WorkflowLimits
     /// <summary>Maximum size in bytes of a result from a step, a call or a workflow.</summary>
     public const int ResultBytesMax = MessageLimits.PayloadBytesMax;
 
-    /// <summary>Maximum length of an id in UTF-8 bytes.</summary>
+    /// <summary>Maximum length of a workflow id in UTF-8 bytes.</summary>
     public const int IdBytesMax = 200;
 
     /// <summary>Maximum number of characters in a step name or an event name.</summary>
@@ -62,7 +62,7 @@ internal static class WorkflowLimits
     /// Returns the delay before the next check of a workflow whose code does not match its history.
     /// The delay grows from 10 seconds to 1 hour.
     /// </summary>
-    /// <param name="checks">Number of comparisons that failed after the first one.</param>
+    /// <param name="checks">Number of failed checks, not counting the first one.</param>
     public static TimeSpan RecheckDelay(long checks) =>
         TimeSpan.FromSeconds(Math.Min(10L << (int)Math.Min(checks, 10), 3_600));
 

@@ -5,7 +5,7 @@ using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading;
 
-/// <summary>Reads a method of a class with functions.</summary>
+/// <summary>Reads the declaration of a function from a C# method.</summary>
 internal sealed class MethodReader(
     IMethodSymbol method,
     string app,

@@ -23,7 +23,9 @@ internal sealed record MemberUse(
 
     public IEnumerable<IParameterSymbol> Parameters => (Member as IMethodSymbol)?.Parameters ?? [];
 
-    /// <summary>Whether the member is a method of the context that only workflow code can call.</summary>
+    /// <summary>
+    /// Whether the member is a method of the workflow context that only workflow code can call.
+    /// </summary>
     public bool IsRecorded =>
         Member.ContainingType.IsContext()
         && Member.Name

@@ -2,7 +2,7 @@ using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Writing;
 
-/// <summary>Writes the class that adds the functions of one source class.</summary>
+/// <summary>Generates the class that registers the functions of one source class with the host.</summary>
 internal static class SetWriter
 {
     public const string Builder = "global::Waverless.Hosting.IWaverlessBuilder";

@@ -35,8 +35,8 @@ internal static class HostJoin
         using var patience = new CancellationTokenSource(Patience, time);
         try
         {
-            // The key is saved before the token is used up, so that the host can join again with
-            // the same token if it crashes in between.
+            // The host's private key is saved before the token is used up, so that the host can
+            // join again with the same token if it crashes in between.
             using var key = folder.OpenKey();
             var joined = Task.Run(() =>
                     JoinClient.JoinAsync(host, port, token, key, time, patience.Token)

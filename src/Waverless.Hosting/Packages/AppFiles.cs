@@ -14,8 +14,8 @@ internal sealed class AppFiles(Func<string> folder)
     public string FolderOf(string app) => Path.Combine(folder(), app);
 
     /// <summary>
-    /// Returns the package with its files folder, and creates the folder if it does not exist.
-    /// Files in the folder are not changed.
+    /// Returns an app version that consists of the package and the folder for the app's files.
+    /// Creates the folder if it does not exist. Files in the folder are not changed.
     /// </summary>
     /// <exception cref="IOException">The folder cannot be created.</exception>
     /// <exception cref="UnauthorizedAccessException">

@@ -6,8 +6,8 @@ namespace Waverless.Hosting.Packages;
 internal static class AppFinder
 {
     /// <summary>
-    /// Returns the packages of a path, which can be an app's folder, a zip file, or a folder that
-    /// contains app folders and zip files.
+    /// Returns the packages found at a path, which can be an app's folder, a zip file, or a folder
+    /// that contains app folders and zip files.
     /// </summary>
     /// <param name="path">Path to search.</param>
     /// <param name="limits">Size limits for each package.</param>
@@ -33,8 +33,8 @@ internal static class AppFinder
     }
 
     /// <summary>
-    /// Returns the packages of a path. Returns none if the path is a folder without apps, or a
-    /// folder that does not exist.
+    /// Returns the packages found at a path. Returns an empty list if the path is a folder without
+    /// apps, or a folder that does not exist.
     /// </summary>
     /// <param name="path">Path to search.</param>
     /// <param name="limits">Size limits for each package.</param>

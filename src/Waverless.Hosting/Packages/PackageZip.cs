@@ -14,8 +14,9 @@ internal static class PackageZip
     private const int UnixLink = 0xA1FF;
 
     /// <summary>
-    /// The limits of the zip format itself. Stricter limits are not needed here, because a node checks
-    /// each package when it is uploaded, including packages from the <c>waverless</c> tool.
+    /// The highest package limits that the zip format and the maximum array length allow. Stricter
+    /// limits are not needed here, because a node checks each package on upload, including packages
+    /// from the <c>waverless</c> tool.
     /// </summary>
     public static readonly PackageLimits Limits = new()
     {

@@ -82,8 +82,8 @@ internal static class PackedFiles
     }
 
     /// <summary>
-    /// Unpacks an entry and returns the number of bytes left below the limit. Counts the actual
-    /// bytes, because the size that an entry states can be wrong.
+    /// Unpacks an entry and returns how many more bytes may be unpacked. Counts the actual bytes,
+    /// because the size that an entry states can be wrong.
     /// </summary>
     private static long Unpack(ZipArchiveEntry entry, string path, long left)
     {

@@ -97,8 +97,8 @@ internal sealed class ProcessApp(
     }
 
     /// <summary>
-    /// Calls a function through the process protocol. This is a single async method, because each
-    /// additional one would add more time to a call than exchanging the frames takes.
+    /// Calls a function through the process protocol. The method is not split up, because the
+    /// overhead of another async method would exceed the time needed to exchange the frames.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<InvocationResult> CallAsync(
@@ -111,8 +111,8 @@ internal sealed class ProcessApp(
         ProcessInstance? process = null;
         try
         {
-            // Apps with the library of the original Waverless can declare 'call: direct', but their
-            // functions are called through the protocol.
+            // Apps that use the library of the original Waverless can declare 'call: direct', but
+            // their functions are called through the process protocol, not over HTTP.
             if (call.Function.IsDirectOnly && call.App?.Loaded.Traits.AnswersHttp != false)
             {
                 return Fail(

@@ -14,7 +14,8 @@ internal static class CallArgument
     /// triggered, returns an object with the key.
     /// </summary>
     /// <returns>
-    /// The JSON text. Null if the payload is not a JSON object, which the library could not read.
+    /// The JSON text. Null if the payload is not a JSON object, because the library of the original
+    /// Waverless can read only objects.
     /// </returns>
     public static string? Of(Call call, uint task)
     {

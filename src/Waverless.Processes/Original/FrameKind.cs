@@ -1,6 +1,8 @@
 namespace Waverless.Processes.Original;
 
-/// <summary>Message types of the original protocol, as sent in the frame header.</summary>
+/// <summary>
+/// Message types in the protocol of the original Waverless, as sent in the frame header.
+/// </summary>
 internal enum FrameKind : byte
 {
     FuncCallReq = 2,

@@ -23,8 +23,8 @@ internal sealed class OriginalChannel(
 ) : IFrameChannel
 {
     /// <summary>
-    /// Id of the calling node in the original protocol. Constant, because all calls come from the
-    /// local node.
+    /// Id of the calling node in the protocol of the original Waverless. Constant, because all
+    /// calls come from the local node.
     /// </summary>
     public const uint Node = 0;
 
@@ -108,7 +108,8 @@ internal sealed class OriginalChannel(
 
                 break;
             default:
-                // UpdateCheckpoint only shows that the process is alive.
+                // An UpdateCheckpoint message only shows that the process is alive, so it becomes
+                // an empty frame.
                 _translated.Enqueue(new Frame());
                 break;
         }
@@ -158,9 +159,9 @@ internal sealed class OriginalChannel(
     }
 
     /// <summary>
-    /// Ends the call if a request of the function was rejected. The library treats any answer to a
-    /// write as success, so a rejected write gets no answer. For other requests, an empty answer
-    /// makes the library throw.
+    /// Ends the call if a request of the function was rejected. The original Java library treats
+    /// any answer to a write as success, so a rejected write gets no answer. For other requests, an
+    /// empty answer makes the library throw.
     /// </summary>
     private void Refuse(Frame frame)
     {
@@ -168,8 +169,8 @@ internal sealed class OriginalChannel(
         _kv.Forget(frame.Id);
         if (asked is null || asked.LastId != frame.Id)
         {
-            // A function may be allowed to delete a key but not to read it. The reply then lacks
-            // the old values.
+            // A rejected read does not fail a delete request, because a function may be allowed to
+            // delete a key but not to read it. The reply to the request then lacks the old values.
             return;
         }
 
@@ -202,7 +203,8 @@ internal sealed class OriginalChannel(
     }
 
     /// <summary>
-    /// Returns the 64-bit id of a call from its lower 32 bits, which are all that the library sends.
+    /// Returns the 64-bit id of a call from its lower 32 bits. The original Java library sends only
+    /// these bits.
     /// </summary>
     private ulong CallOf(uint task)
     {

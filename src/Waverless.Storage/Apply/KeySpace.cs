@@ -40,7 +40,8 @@ internal enum KeySpace : byte
     Deadlines = 10,
 
     /// <summary>
-    /// Number of keys and bytes of the values. Present after the first commit with a quota.
+    /// Number of keys and total size of the values. This record exists only after the first commit
+    /// that has a quota.
     /// </summary>
     Usage = 11,
 

@@ -13,8 +13,13 @@ internal sealed class BackupWriter(string folder)
     private readonly string _partial = BackupLayout.Partial(folder);
     private readonly List<BackupFile> _files = [];
 
-    /// <summary>Creates an empty folder. Deletes the remains of an interrupted backup.</summary>
-    /// <exception cref="IOException">The folder exists or cannot be created.</exception>
+    /// <summary>
+    /// Creates an empty temporary folder for the backup, after deleting the remains of an
+    /// interrupted backup.
+    /// </summary>
+    /// <exception cref="IOException">
+    /// The backup folder already exists, or the temporary folder cannot be created.
+    /// </exception>
     public void Begin()
     {
         if (File.Exists(folder) || Directory.Exists(folder))

@@ -4,8 +4,8 @@ using Waverless.Storage.Native;
 namespace Waverless.Storage.Backups;
 
 /// <summary>
-/// Replaces the old store with a restored one. A single rename commits the restore. The moves that
-/// follow are completed by the restore or, if it was interrupted, when the store is next opened.
+/// Replaces the old store with a restored one. A single rename commits the restore. The restored files
+/// are then moved into place. If that step is interrupted, it is completed when the store is next opened.
 /// </summary>
 internal static class RestoreSwap
 {

@@ -10,8 +10,8 @@ namespace Waverless.Storage.Engine;
 
 /// <summary>
 /// A partition on this node. Applies and writes groups of commits, one group at a time, and
-/// notifies watchers and the listener. The sequencer ensures that only one thread at a time runs
-/// commits.
+/// notifies watchers and the engine's commit listener. The partition's sequencer ensures that only
+/// one thread at a time runs commits.
 /// </summary>
 internal sealed partial class Partition
 {
@@ -64,7 +64,7 @@ internal sealed partial class Partition
     public PartitionKeys Keys { get; }
 
     /// <summary>
-    /// Id and incarnation, which turn a revision number into a complete revision.
+    /// Id and incarnation of the partition. A complete revision consists of these and a revision number.
     /// </summary>
     public PartitionIdentity Identity { get; }
 
@@ -193,7 +193,7 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// Returns the results to the callers, after the write has succeeded or failed.
+    /// Returns the result of each commit to its caller, after the batch has been written or has failed.
     /// </summary>
     private void Settle(List<PendingCommit> group, int first, int end, in WriteOutcome outcome)
     {
@@ -206,8 +206,8 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// If the write failed, replaces the results of its commits with that failure. Otherwise,
-    /// notifies the listener of the applied commits.
+    /// If a batch could not be written, replaces the results of its commits with that failure.
+    /// Otherwise, reports the applied commits to the engine's commit listener.
     /// </summary>
     private void Decide(
         List<PendingCommit> group,
@@ -264,8 +264,8 @@ internal sealed partial class Partition
 
     private void Announce(Revision revision, Commit commit, SkippedOrdinals skipped)
     {
-        // The listener is not notified if the local copy of the partition was lost. The next owner
-        // then loads the events from the shared log.
+        // The commit listener is not notified if the local copy of the partition was lost. The next
+        // owner then loads the events from the shared log.
         var hasNews = commit.EventCount + commit.CompletionCount > 0 || commit.HasDeadlines;
         if (hasNews && Log is not { IsLost: true })
         {

@@ -98,15 +98,15 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
     }
 
     /// <summary>
-    /// Marks that no more commits follow, because the engine closes or the partition was deleted.
-    /// Wakes all waiting readers. Later waits return immediately.
+    /// Signals that no more commits will follow, because the engine is closing or the partition was
+    /// deleted. Wakes all waiting readers. Later waits return immediately.
     /// </summary>
     public void End()
     {
         _isOver = true;
 
-        // Pairs with the barrier in Advanced: either the waiting reader sees the end, or this
-        // thread sees the reader.
+        // Pairs with the barrier in Advanced: either the waiting reader sees that _isOver is set,
+        // or this thread sees the reader.
         Interlocked.MemoryBarrier();
         Wake();
     }

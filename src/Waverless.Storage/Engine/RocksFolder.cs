@@ -94,7 +94,7 @@ internal static class RocksFolder
     /// </summary>
     private static RocksDatabase OpenChecked(string folder, RocksTuning tuning)
     {
-        // The claim is null if another engine has the folder open. RocksDB then throws below.
+        // Take returns null if another engine has the folder open. Opening the database then throws.
         var claim = FolderClaim.Take(folder);
         LogMark? mark = null;
         try
@@ -161,7 +161,8 @@ internal static class RocksFolder
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The file is only used for an error message. The folder is locked without it.
+            // Ignore the error. The owner file is used only for an error message, and RocksDB locks
+            // the folder even if the file is missing.
         }
     }
 

@@ -10,8 +10,8 @@ namespace Waverless.Wasm.Engine;
 internal sealed class EpochTicker : IDisposable
 {
     /// <summary>
-    /// Interval between two epoch increments. A running guest detects its deadline at most this much
-    /// too late.
+    /// Interval between two epoch increments. This is also the longest delay before a running guest
+    /// detects that its deadline has passed.
     /// </summary>
     internal static readonly TimeSpan Period = TimeSpan.FromMilliseconds(5);
 

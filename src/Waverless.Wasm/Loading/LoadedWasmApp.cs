@@ -12,9 +12,7 @@ using Waverless.Wasm.Original;
 
 namespace Waverless.Wasm.Loading;
 
-/// <summary>
-/// A loaded version of a WebAssembly app, which is compiled and linked. Thread-safe.
-/// </summary>
+/// <summary>A version of a WebAssembly app that has been compiled and linked. Thread-safe.</summary>
 internal sealed class LoadedWasmApp : ILoadedApp
 {
     /// <summary>Maximum number of instances that one warm-up creates.</summary>

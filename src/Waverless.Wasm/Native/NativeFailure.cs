@@ -11,7 +11,7 @@ internal readonly record struct NativeFailure(TrapCode Code, string Message)
     /// </summary>
     internal const int MessageBytesMax = 2_048;
 
-    /// <summary>Reads and frees an error or a trap. One of them must be 0.</summary>
+    /// <summary>Reads and frees an error or a trap. One of the two pointers must be null.</summary>
     internal static unsafe NativeFailure Take(nint error, nint trap)
     {
         ByteVector text;

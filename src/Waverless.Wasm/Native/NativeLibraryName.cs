@@ -6,7 +6,8 @@ internal static class NativeLibraryName
     internal const string Wasmtime = "wasmtime";
 
     /// <summary>
-    /// Version in <c>Directory.Packages.props</c>. It is part of the engine's fingerprint.
+    /// Version of the Wasmtime package, as set in <c>Directory.Packages.props</c>. The version is
+    /// part of the engine's fingerprint.
     /// </summary>
     internal const string Version = "50.0.1";
 }

@@ -41,7 +41,7 @@ internal static class LoopbackRules
     }
 
     /// <summary>
-    /// Returns the problem if a signed-in user's request comes from another site, otherwise null. A
+    /// Returns an error if a signed-in user's request comes from another site, otherwise null. A
     /// page of another site can make the browser send requests with the user's cookies.
     /// </summary>
     public static Problem? RefuseSite(HttpRequest request)
@@ -72,7 +72,7 @@ internal static class LoopbackRules
     }
 
     /// <summary>
-    /// Returns the problem for a request without a key while no key is configured.
+    /// Returns the error for a request that has no API key when the host has no API key configured.
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="what">Name of the feature that is not served, for the message.</param>

@@ -54,8 +54,8 @@ internal sealed class SignIn
     }
 
     /// <summary>
-    /// Returns the caller with the role that the host's policies grant to the user. Null if they
-    /// grant none.
+    /// Returns the signed-in user as a caller, with the role that the host's authorization policies
+    /// grant. Null if the policies grant the user no role.
     /// </summary>
     public async ValueTask<Caller?> FindAsync(HttpContext context)
     {

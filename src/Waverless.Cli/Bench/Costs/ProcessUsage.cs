@@ -15,7 +15,7 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
     // Unit of processor time in /proc, the same on all platforms.
     private const double TicksPerSecond = 100;
 
-    /// <summary>Whether the operating system provides these figures.</summary>
+    /// <summary>Whether the operating system reports the usage of processes in <c>/proc</c>.</summary>
     public static bool IsSupported => File.Exists($"{Processes}/self/stat");
 
     public ValueTask<Usage?> ReadAsync(CancellationToken ct)

@@ -48,7 +48,9 @@ internal sealed record MemberRecord(
     public bool IsSameMoment(MemberRecord other) =>
         Boot == other.Boot && Incarnation == other.Incarnation;
 
-    /// <summary>Returns whether this claim replaces another claim about the same node.</summary>
+    /// <summary>
+    /// Returns whether this record takes precedence over another record about the same node.
+    /// </summary>
     public bool Overrides(MemberRecord other) =>
         (Boot, Incarnation, Health).CompareTo((other.Boot, other.Incarnation, other.Health)) > 0;
 

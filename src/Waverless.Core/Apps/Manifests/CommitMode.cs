@@ -4,8 +4,8 @@ namespace Waverless.Apps;
 public enum CommitMode
 {
     /// <summary>
-    /// All writes are committed together when the function returns, along with the completion of
-    /// its event.
+    /// All writes are committed together when the function returns. If an event started the
+    /// function, the same commit completes the event.
     /// </summary>
     Atomic,
 

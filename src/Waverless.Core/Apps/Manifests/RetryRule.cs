@@ -1,8 +1,8 @@
 namespace Waverless.Apps;
 
 /// <summary>
-/// Number and delays of the attempts for a failed event. Values that are null are inherited: a
-/// function's rule inherits from the app's rule, and the app's rule from the node's rule.
+/// Determines how often a failed event is retried, and with which delays. Values that are null are
+/// inherited: a function's rule inherits from the app's rule, and the app's rule from the node's rule.
 /// </summary>
 public sealed record RetryRule
 {

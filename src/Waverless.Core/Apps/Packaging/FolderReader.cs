@@ -1,8 +1,8 @@
 namespace Waverless.Apps.Packaging;
 
 /// <summary>
-/// Reads the files of a folder and its subfolders. Most names that begin with a dot are ignored,
-/// because they belong to tool settings and secrets.
+/// Reads the files of a folder and its subfolders. Most files and folders whose names begin with a
+/// dot are ignored, because they usually contain tool settings or secrets.
 /// </summary>
 internal static class FolderReader
 {

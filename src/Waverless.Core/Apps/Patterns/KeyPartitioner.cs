@@ -63,7 +63,7 @@ internal sealed class KeyPartitioner
         return (int)(hash % (ulong)Count);
     }
 
-    /// <summary>Returns the rules of an app, without duplicates.</summary>
+    /// <summary>Returns the partition rules of an app, without duplicates.</summary>
     public static ImmutableArray<PartitionRule> RulesOf(AppManifest manifest) =>
         [
             .. GrantsOf(manifest)

@@ -51,7 +51,7 @@ internal static class ManifestKeys
     ];
 
     /// <summary>
-    /// Keys of a function in the older format, with lists of events and arguments.
+    /// Keys of a function in the older manifest format, which lists the function's events and arguments.
     /// </summary>
     public static ImmutableArray<string> FunctionV1 { get; } =
     ["event", "args", "kvs", "partition", .. Settings];

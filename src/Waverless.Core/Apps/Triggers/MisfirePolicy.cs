@@ -16,7 +16,8 @@ public enum MisfirePolicy : byte
     Skip = 1,
 
     /// <summary>
-    /// The function runs for each missed time, in order, but at most for the last 1,000.
+    /// The function runs once for each missed time, in order. Only the last 1,000 missed times are
+    /// included.
     /// </summary>
     All = 2,
 }

@@ -1,7 +1,8 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Reports the events of a cascade to the node whose caller waits for the cascade. Thread-safe.
+/// Reports the events of a cascade to the node on which a caller waits for the cascade to end.
+/// Thread-safe.
 /// </summary>
 internal interface ICascadeReporter
 {

@@ -16,8 +16,8 @@ internal sealed class FunctionLane : IDisposable
     private const int DrainsMax = 32;
 
     /// <summary>
-    /// Maximum number of times that a drain polls for an event whose commit is still being written. The
-    /// polls take about 0.1 ms in total.
+    /// Maximum number of times that a processing loop polls for an event whose commit is still
+    /// being written. The polls take about 0.1 ms in total.
     /// </summary>
     private const int LookOutsMax = 100;
 

@@ -64,7 +64,9 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
 
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>Ends the waiting time of the first event.</summary>
+    /// <summary>
+    /// Stops waiting for the batch to fill, so that the events collected so far can run.
+    /// </summary>
     public void Close() => (_isOver, _isWaiting) = (queue.ReadyCount > 0, false);
 
     /// <summary>

@@ -15,8 +15,8 @@ internal sealed class CompletionBuffer(
 )
 {
     /// <summary>
-    /// Number of completions at which a separate commit is made instead of waiting for another
-    /// commit.
+    /// Number of buffered completions at which they are committed separately, without waiting for
+    /// the partition's next commit.
     /// </summary>
     public const int FlushAt = 64;
 
@@ -30,10 +30,10 @@ internal sealed class CompletionBuffer(
     private bool _isAwaited;
     private long _since;
 
-    /// <summary>Whether a caller waits for the cascade of one of the events.</summary>
+    /// <summary>Whether a caller waits for the cascade of any buffered event.</summary>
     public bool IsAwaited => Volatile.Read(ref _isAwaited);
 
-    /// <summary>Time since the first event was added.</summary>
+    /// <summary>Time since the oldest buffered event was added.</summary>
     public TimeSpan Age => parts.Tasks.Elapsed(Volatile.Read(ref _since));
 
     public int Count => Volatile.Read(ref _waiting).Count + Volatile.Read(ref _cursorCount);

@@ -10,10 +10,10 @@ namespace Waverless.History;
 /// </summary>
 internal sealed class SensitiveFields
 {
-    /// <summary>Text that replaces a value.</summary>
+    /// <summary>Text that replaces a sensitive value.</summary>
     public const string Mask = "***";
 
-    /// <summary>Maximum number of names in a manifest.</summary>
+    /// <summary>Maximum number of sensitive field names in a manifest.</summary>
     public const int NamesMax = 64;
 
     private readonly FrozenSet<string> _names;

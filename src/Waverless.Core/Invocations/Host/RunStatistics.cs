@@ -30,7 +30,9 @@ internal sealed class RunStatistics
         Begin(NowMs);
     }
 
-    /// <summary>Function that measures the process. Null if the process is not measured.</summary>
+    /// <summary>
+    /// Callback that measures the CPU and memory usage of the process. Null if usage is not measured.
+    /// </summary>
     public Func<ProcessLoad>? Process { get; set; }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -139,8 +139,8 @@ internal sealed class BlobStore(
     ) => commits.CommitAsync(partition, commit, ct);
 
     /// <summary>
-    /// Releases a blob that is no longer being written. The collector deletes the blob unless its
-    /// key refers to it.
+    /// Releases a blob that is no longer being written. The blob collector then deletes the blob,
+    /// unless the blob is the value of its key.
     /// </summary>
     public void Release(PartitionId partition, KvKey key, KvKey id) =>
         collector.EndWrite(partition, key, id);

@@ -60,8 +60,8 @@ public ref struct CommitOperation
     public ReadOnlySpan<byte> Function { get; internal set; }
 
     /// <summary>
-    /// Name of the other partition's app in UTF-8: the target of a new event, or the source of an
-    /// accepted event. Empty if a new event stays in this partition.
+    /// For an event that crosses partitions, the name of an app in UTF-8: the app that a new event is
+    /// sent to, or that an accepted event came from. Empty if a new event stays in this partition.
     /// </summary>
     public ReadOnlySpan<byte> PeerApp { get; internal set; }
 

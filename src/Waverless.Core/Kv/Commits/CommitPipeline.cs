@@ -9,9 +9,10 @@ using Waverless.Timers;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Processes all commits of functions and host code. Checks the sizes, the partition and the
-/// backlog, adds events for the functions that the written keys trigger, and commits data, events
-/// and completions together. The caller must check the function's permissions first.
+/// Processes all commits of functions and host code. Checks the sizes of keys and values, the
+/// partition of the keys, and the app's backlog of events. Then adds events for the functions that
+/// the written keys trigger, and commits data, events and completions together. The caller must
+/// check the function's permissions first.
 /// </summary>
 internal sealed class CommitPipeline(
     IStorageEngine engine,
@@ -221,7 +222,7 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Adds timer changes to a commit. Returns the rejection, or null if all changes are valid.
+    /// Adds timer changes to a commit. Returns a failed result if a change is rejected, otherwise null.
     /// </summary>
     public CommitResult? AddTimers(string app, IReadOnlyList<TimerChange>? timers, Commit commit)
     {
@@ -277,9 +278,9 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Returns the partition in which a batch of host code is committed. This is the partition of
-    /// its keys. A batch that contains only messages is committed in the partition of the first
-    /// message, so that this message does not need the outbox.
+    /// Returns the partition in which a batch from host code is committed, which is the partition
+    /// of the batch's keys. A batch that contains only messages is committed in the partition of
+    /// the first message, so that this message does not need the outbox.
     /// </summary>
     public PartitionId HomeOf(
         string app,
@@ -355,7 +356,9 @@ internal sealed class CommitPipeline(
             : null;
     }
 
-    /// <summary>Returns the rejection if a key or value is too long. Otherwise null.</summary>
+    /// <summary>
+    /// Returns a failed result if a key is empty or a key or value is too long, otherwise null.
+    /// </summary>
     public CommitResult? CheckSizes(in CommitOperation operation)
     {
         var isRange = operation.Tag == CommitTag.RequireRangeUnchanged;
@@ -434,10 +437,10 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Checks the limit for delayed messages if a message is sent to another partition, because the
-    /// commit itself checks only its own partition. Concurrent commits can exceed this limit, but
-    /// not the higher limit that the other partition enforces. Returns null if the message is
-    /// accepted.
+    /// Returns a failed result if a delayed message goes to another partition that has reached its
+    /// limit of delayed messages. Otherwise, returns null. A commit checks this limit only for its
+    /// own partition. Concurrent commits can exceed the limit, but the receiving partition also
+    /// enforces a higher, hard limit.
     /// </summary>
     private CommitResult? RefusalOfDelayed(
         CatalogSnapshot snapshot,

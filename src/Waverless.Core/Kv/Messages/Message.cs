@@ -82,8 +82,8 @@ internal sealed record Message(
             );
         }
 
-        // Set JsonRequest only if the payload is a JSON string, because an event record without flags
-        // is shorter.
+        // The JsonRequest flag is needed only if the payload is a JSON string. Other messages omit
+        // the flag, because an event record without flags is shorter.
         var isText = options.IsJson && payload.Span.StartsWith("\""u8);
         return new Message(TargetOf(function), payload, options)
         {

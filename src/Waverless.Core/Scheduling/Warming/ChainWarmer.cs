@@ -25,7 +25,7 @@ internal sealed class ChainWarmer(AppCatalog catalog, WarmKeeper keeper, TimePro
     /// <summary>Asks another node to warm an app.</summary>
     public Action<NodeId, string> Ask { get; set; } = static (_, _) => { };
 
-    /// <summary>Number of requests to warm an app in advance.</summary>
+    /// <summary>Number of times that this instance has requested the warm-up of an app.</summary>
     public long Asked => Volatile.Read(ref _asked);
 
     /// <summary>Called when a function starts.</summary>

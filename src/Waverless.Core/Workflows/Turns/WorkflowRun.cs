@@ -73,16 +73,16 @@ internal sealed partial class WorkflowRun(
     /// <summary>Whether the workflow's code has ended.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>Result of the code. Null if the code failed or has not ended.</summary>
+    /// <summary>Result of the workflow's code. Null if the code failed or has not ended.</summary>
     public InvocationResult? Result { get; private set; }
 
-    /// <summary>Error of the code. Null if the code succeeded or has not ended.</summary>
+    /// <summary>Error of the workflow's code. Null if the code succeeded or has not ended.</summary>
     public string? Error { get; private set; }
 
     /// <summary>Whether the workflow was cancelled.</summary>
     public bool IsCancelled { get; private set; }
 
-    /// <summary>Reason why the code cannot continue. Null if it can.</summary>
+    /// <summary>Reason why the workflow's code cannot continue. Null if it can.</summary>
     public string? Trouble { get; private set; }
 
     /// <summary>
@@ -95,7 +95,7 @@ internal sealed partial class WorkflowRun(
     /// </summary>
     public ReadOnlyMemory<byte>? Next { get; set; }
 
-    /// <summary>Events and cancellations that the code has not received.</summary>
+    /// <summary>Events and cancellations that the workflow's code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
         _raised
             .Values.SelectMany(events => events)
@@ -131,7 +131,9 @@ internal sealed partial class WorkflowRun(
         return step;
     }
 
-    /// <summary>Runs the code with all items of the history that it has not received yet.</summary>
+    /// <summary>
+    /// Runs the workflow's code with all history items that the code has not received yet.
+    /// </summary>
     public void Advance()
     {
         while (Trouble is null && !IsOver && SkipChanges() is { } item)
