@@ -54,8 +54,8 @@ internal sealed record FunctionDeclaration(
         if (!FunctionAddress.TryParse(address, out var parsed))
         {
             throw new ArgumentException(
-                $"'{address}' is not a function address; expected 'app/function', each "
-                    + $"{NameRules.Expected}, and an app name other than the reserved names "
+                $"'{address}' is not a function address; expected 'app/function', where each name has "
+                    + $"{NameRules.Expected}. The app name must not be one of the reserved names "
                     + $"{string.Join(", ", NameRules.ReservedApps)}.",
                 nameof(address)
             );
