@@ -34,11 +34,11 @@ internal static class HealthRoutes
             .AllowAnonymous();
 
     /// <summary>
-    /// Maps <c>/health</c> with a lower priority than the host's own routes, but a higher priority
-    /// than its fallback routes. The pattern is a constrained parameter, so literal routes take
-    /// precedence. A high order value also lets routes with parameters take precedence. With
-    /// <see cref="WaverlessHttpOptions.OwnsRoot"/>, the order is 0, because <c>/{app}</c> would
-    /// otherwise handle this path.
+    /// Maps <c>/health</c> so that it has a lower priority than the host's own routes, but a higher
+    /// priority than the host's fallback routes. The route pattern is a constrained parameter, so the
+    /// host's literal routes take precedence. The route also has a high <c>Order</c>, so the host's
+    /// routes with parameters take precedence too. With <see cref="WaverlessHttpOptions.OwnsRoot"/>,
+    /// <c>Order</c> is 0, because <c>/{app}</c> would otherwise handle this path.
     /// </summary>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

@@ -129,8 +129,8 @@ internal sealed class ClusterMember : IClusterMember
     /// before the node starts.
     /// </summary>
     /// <remarks>
-    /// This is not done in the constructor, because the host's package depot needs the node to
-    /// deploy apps.
+    /// The constructor cannot create these services: they need the host's
+    /// <see cref="IPackageDepot"/>, which itself needs the node to deploy apps.
     /// </remarks>
     public void Follow(IPackageDepot depot, TriggerSwitch triggers, ILoggerFactory loggers)
     {

@@ -6,13 +6,13 @@ using Waverless.Runtime.Managed;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Converts the authorization that functions declare to metadata of their endpoints, which the
-/// host's authorization applies.
+/// Converts the authorization rules of a function to endpoint metadata. The host's authorization
+/// middleware then enforces the rules.
 /// </summary>
 internal static class AccessRules
 {
     /// <exception cref="InvalidOperationException">
-    /// The host has no authorization, or a policy does not exist.
+    /// The host has not registered the authorization services, or a policy does not exist.
     /// </exception>
     public static IEnumerable<object> MetadataOf(
         IServiceProvider services,

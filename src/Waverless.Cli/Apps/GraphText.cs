@@ -87,7 +87,7 @@ internal static class GraphText
     private static string Quoted(string text) =>
         $"\"{text.Replace("\\", "\\\\", Ordinal).Replace("\"", "\\\"", Ordinal)}\"";
 
-    /// <summary>Quotes a label for Mermaid, which needs an entity for quotation marks.</summary>
+    /// <summary>Quotes a label for Mermaid. Quotation marks in the label become <c>#quot;</c>.</summary>
     private static string Escaped(string text) => '"' + text.Replace("\"", "#quot;", Ordinal) + '"';
 
     private const StringComparison Ordinal = StringComparison.Ordinal;

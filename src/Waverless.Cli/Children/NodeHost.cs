@@ -112,8 +112,8 @@ internal static class NodeHost
         waverless.Configure(options =>
         {
             options.Scheduler = scheduler.Name;
-            // Use TCP with both the relay and tc, so that their results are comparable. The relay supports
-            // only TCP.
+            // A slow network is simulated with either Linux traffic control or a relay that supports
+            // only TCP. Always use TCP, so that the results of both methods are comparable.
             options.Transport = TransportKind.Tcp;
         });
     }

@@ -27,7 +27,8 @@ internal static class ExperimentsCommand
         Length = TimeSpan.FromSeconds(2),
     };
 
-    // The cluster experiment consists of twelve runs, and the cluster is warmed up before the first run.
+    // Runs in the cluster experiment are shorter, because there are twelve of them and the cluster is
+    // warmed up before the first run.
     private static readonly LoadSettings WholeInCluster = new()
     {
         WarmUp = TimeSpan.FromSeconds(0.5),

@@ -106,7 +106,7 @@ internal sealed class CallRequests(
     }
 
     /// <summary>
-    /// Keeps the app version that the caller requested loaded, so that the call runs in this version
+    /// Prevents the requested app version from being unloaded, so that the call runs in this version
     /// even if another version is deployed in the meantime. Returns false if this node does not run
     /// the requested version.
     /// </summary>

@@ -22,8 +22,8 @@ internal sealed class EventRequests(
 )
 {
     /// <summary>
-    /// Delay after a function's deadline. If the function is still running after this delay, the
-    /// node that owns the event is notified.
+    /// Time that a function may run past its deadline before this node notifies the node that owns
+    /// the event.
     /// </summary>
     private static readonly TimeSpan OverdueAfter = OverdueRuns.UnwindingMax;
 
@@ -95,8 +95,8 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // The function gets its full timeout even if the request times out first, because
-                // the node that owns the event can ask for the outcome later.
+                // The function gets its full timeout even if the other node's request times out
+                // first, because that node can ask for the function's outcome later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

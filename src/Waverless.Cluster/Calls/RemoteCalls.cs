@@ -219,7 +219,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
             // The caller has no time left, or has disconnected.
             TransportErrorCode.TimedOut or TransportErrorCode.Cancelled => CallFailure.None,
 
-            // The call would fail again in the same way.
+            // The message would be too large on every attempt, so the call is not retried.
             TransportErrorCode.TooLarge => CallFailure.None,
             _ => error.MayHaveBegun ? CallFailure.MayHaveBegun : CallFailure.NotBegun,
         };

@@ -114,8 +114,8 @@ internal sealed class ClusterDeployer(
     }
 
     /// <summary>
-    /// Returns whether this node is still starting the version. The runtime determines the time
-    /// limit of a start, so the deployment keeps waiting.
+    /// Returns whether this node is still starting the new app version. If so, the deployment keeps
+    /// waiting, because the app's runtime enforces its own timeout for the start.
     /// </summary>
     private bool IsStarting(
         string app,
@@ -217,7 +217,8 @@ internal sealed class ClusterDeployer(
     }
 
     /// <summary>
-    /// Starts a deployment. Simultaneous deployments of the same version share one deployment.
+    /// Marks a version as being prepared and assigns a new deployment number. Does nothing if that
+    /// version is already being prepared.
     /// </summary>
     private static void Begin(AppRecord record, string hash)
     {

@@ -3,7 +3,7 @@ using Waverless.Diagnostics;
 
 namespace Waverless.Cluster.Moves;
 
-/// <summary>Records the metrics of moves away from a node.</summary>
+/// <summary>Records metrics for shards that move from this node to other nodes.</summary>
 internal sealed class MoveMetrics
 {
     private readonly Counter<long> _moves;

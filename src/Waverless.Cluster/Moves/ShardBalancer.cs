@@ -8,9 +8,9 @@ using MemberEntry = Waverless.Cluster.Messages.Wire.MemberEntry;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Distributes the shards over the nodes in service. Runs on the node with the metadata, and
-/// requests a few moves at a time. Shards do not move when a node is down, because their data is on
-/// that node.
+/// Distributes the shards over the nodes in service. Runs on the node that stores the cluster's
+/// metadata, and requests a few moves at a time. The shards of a node that is down do not move,
+/// because their data is on that node.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="local">Moves shards away from this node.</param>

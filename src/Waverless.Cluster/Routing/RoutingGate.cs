@@ -12,7 +12,9 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     public TimeProvider Time => time;
 
     /// <summary>Waits until this node serves the partition or another node owns it.</summary>
-    /// <exception cref="StorageException">The move takes too long.</exception>
+    /// <exception cref="StorageException">
+    /// This node still does not serve the partition, for example because a move takes too long.
+    /// </exception>
     public async ValueTask EnterAsync(PartitionId p, CancellationToken ct)
     {
         if (!await TryEnterAsync(p, ct))
@@ -22,7 +24,8 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     }
 
     /// <summary>
-    /// Does the same as <see cref="EnterAsync"/>, but returns false if the move takes too long.
+    /// Waits until this node serves the partition or another node owns it. Returns false if the wait
+    /// times out or this node withholds its data.
     /// </summary>
     public async ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct)
     {

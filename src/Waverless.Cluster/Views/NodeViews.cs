@@ -101,7 +101,7 @@ internal sealed class NodeViews
             });
     }
 
-    /// <summary>Reads a view for another node.</summary>
+    /// <summary>Reads a view of this node at the request of another node.</summary>
     public async ValueTask<ViewReply> AnswerAsync(ViewRequest request, CancellationToken ct)
     {
         if (!_views.TryGetValue(request.Name, out var view))

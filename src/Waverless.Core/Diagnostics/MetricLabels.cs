@@ -29,7 +29,10 @@ internal sealed class MetricLabels
     private volatile int _appCount;
     private volatile int _functionCount;
 
-    /// <summary>Returns the label of an active app. Assigns one if possible.</summary>
+    /// <summary>
+    /// Returns the label of an active app. A new app gets its own label unless <see cref="AppsMax"/>
+    /// is reached.
+    /// </summary>
     public string App(string app)
     {
         if (_apps.TryGetValue(app, out var known))
@@ -53,7 +56,10 @@ internal sealed class MetricLabels
         }
     }
 
-    /// <summary>Returns the labels of an active function. Assigns them if possible.</summary>
+    /// <summary>
+    /// Returns the labels of an active function. A new function gets its own label if its app has one
+    /// and <see cref="FunctionsMax"/> is not reached.
+    /// </summary>
     public FunctionLabels Function(FunctionAddress function)
     {
         if (_functions.TryGetValue(function, out var known))

@@ -28,8 +28,8 @@ public static class EntityMigration
 }
 
 /// <summary>
-/// Converts the entities that earlier versions of a program have stored. Assign it to the static
-/// property <c>Migration</c> of the entity's type.
+/// Converts the entities that earlier versions of a program have stored. Assign the migration to the
+/// static property <c>Migration</c> of the entity's type.
 /// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 public sealed class EntityMigration<T>

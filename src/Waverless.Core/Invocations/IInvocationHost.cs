@@ -18,8 +18,8 @@ namespace Waverless.Invocations;
 public interface IInvocationHost
 {
     /// <summary>
-    /// Reports that the instance has started and that the function's own code begins. Runtimes that
-    /// do not call this method have no cold starts in the metrics.
+    /// Reports that the instance has started and that the function's own code is about to run. If a
+    /// runtime does not call this method, its cold starts do not appear in the metrics.
     /// </summary>
     void InstanceReady() { }
 

@@ -133,14 +133,12 @@ public sealed class Invocation
     internal string BlockedText => Blocked is { } blocked ? $" {blocked.Describe()}." : "";
 
     /// <summary>
-    /// Invocations on other nodes that wait for this one, beginning with its caller. Null if there
-    /// are none.
+    /// Invocations on other nodes that wait for this invocation, with the direct caller first. Null
+    /// if there are none.
     /// </summary>
     internal IReadOnlyList<InvocationRef>? RemoteCallers { get; init; }
 
-    /// <summary>
-    /// Returns the invocation and all invocations that wait for it, beginning with itself.
-    /// </summary>
+    /// <summary>Returns this invocation, followed by its direct and indirect callers.</summary>
     /// <param name="bootId">Boot id of this node.</param>
     internal List<InvocationRef> CallChain(ulong bootId)
     {
@@ -162,7 +160,10 @@ public sealed class Invocation
     /// </summary>
     public int CallDepth { get; init; }
 
-    /// <summary>Returns whether the other invocation is this one or waits for it.</summary>
+    /// <summary>
+    /// Returns whether <paramref name="other"/> is this invocation, or a direct or indirect caller of
+    /// it on this node.
+    /// </summary>
     internal bool IsCalledBy(Invocation other)
     {
         var above = this;

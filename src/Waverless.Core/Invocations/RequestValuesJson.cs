@@ -6,8 +6,8 @@ using System.Text.Json;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Encodes the values of a request as JSON in a single line, for calls between nodes and for calls
-/// that run later. Members that a later version adds are ignored.
+/// Encodes the route values, headers and user of a request as a single line of JSON, for calls
+/// between nodes and for calls that run later. Unknown JSON properties are ignored when reading.
 /// </summary>
 internal static class RequestValuesJson
 {

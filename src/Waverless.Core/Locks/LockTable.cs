@@ -143,7 +143,8 @@ internal sealed class LockTable
     }
 
     /// <summary>
-    /// Returns whether a holder is still in its lock's queue, which it is until it is released.
+    /// Returns whether a holder is still in its lock's queue. A holder stays in the queue until
+    /// <see cref="Release"/> is called.
     /// </summary>
     public bool IsHeld(LockHolder holder)
     {
@@ -162,7 +163,9 @@ internal sealed class LockTable
         }
     }
 
-    /// <summary>Returns up to <paramref name="max"/> waits of functions for locks.</summary>
+    /// <summary>
+    /// Returns up to <paramref name="max"/> lock requests that functions are waiting for.
+    /// </summary>
     /// <param name="bootId">Boot id of this node.</param>
     /// <param name="max">Maximum number of waits.</param>
     public List<LockWait> Waits(ulong bootId, int max)

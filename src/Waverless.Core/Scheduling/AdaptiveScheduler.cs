@@ -4,11 +4,11 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Selects the node with the lowest expected response time. This time includes waiting, a cold
-/// start, the transfer of the payload, and remote access to the data. Load reports are always
-/// slightly out of date, so the scheduler also counts the work that it has sent recently, and uses
-/// reports only for long queues. Each stateless app has its own preferred order of nodes, so that
-/// only a few nodes keep the app warm.
+/// Selects the node with the lowest expected response time. This time includes waiting, a cold start,
+/// the transfer of the payload, and remote access to the app's data. Load reports are always slightly
+/// out of date, so the scheduler also counts the work that it has sent recently. The longer a node's
+/// queue, the more weight its report has. Each stateless app has its own preferred order of nodes, so
+/// that only a few nodes keep the app warm.
 /// </summary>
 internal sealed class AdaptiveScheduler(
     SeededSequence random,
@@ -90,8 +90,8 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Selects the node with the lowest cost. The candidates are the node that owns the data and a
-    /// subset of the other nodes.
+    /// Selects the node with the lowest cost. The candidates are the node that owns the invocation's
+    /// home partition and a subset of the other nodes.
     /// </summary>
     private int NearHome(
         in PlacementEstimate estimate,
@@ -173,7 +173,7 @@ internal sealed class AdaptiveScheduler(
 /// </summary>
 internal sealed class OrderCache
 {
-    /// <summary>Maximum number of cached orders.</summary>
+    /// <summary>Maximum number of node orders in the cache.</summary>
     public const int EntriesMax = 1024;
 
     private readonly AppOrder?[] _entries = new AppOrder?[EntriesMax];
@@ -193,13 +193,14 @@ internal sealed class OrderCache
 }
 
 /// <summary>
-/// Records which apps a scheduler has sent to which nodes since their last reports. These apps are
-/// already warm on those nodes or will be soon, although the nodes have not reported it yet. If an
-/// entry is overwritten, the only effect is one more cold start. Thread-safe without locks.
+/// Records the apps whose invocations a scheduler has sent to each node since that node's last load
+/// report. These apps are already warm on the node or will be soon, although the node has not
+/// reported them yet. If an entry is overwritten, the only effect is one more cold start. Thread-safe
+/// without locks.
 /// </summary>
 internal sealed class RecentStarts
 {
-    /// <summary>Maximum number of pairs of app and node.</summary>
+    /// <summary>Maximum number of entries. Each entry stands for one app on one node.</summary>
     public const int EntriesMax = 4096;
 
     private readonly ulong[] _entries = new ulong[EntriesMax];

@@ -44,8 +44,9 @@ internal static class FixedLog
     }
 
     /// <summary>
-    /// Returns a lower bound of <see cref="NegativeLog"/> that is faster to compute: 1 - u is never
-    /// greater than -ln(u), and is close to it near 0, where accuracy matters.
+    /// Returns a lower bound of <see cref="NegativeLog"/> that is faster to compute. The bound is
+    /// based on 1 - u, which is never greater than -ln(u). The two are close when -ln(u) is small,
+    /// which is the only case in which accuracy matters.
     /// </summary>
     public static long NegativeLogAtLeast(ulong x)
     {

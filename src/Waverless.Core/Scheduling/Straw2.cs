@@ -4,15 +4,15 @@ namespace Waverless.Scheduling;
 
 /// <summary>
 /// Implements weighted rendezvous hashing with the straw2 algorithm of CRUSH. Each node gets the
-/// value -ln(u) / weight, where u is a hash of key and node in (0, 1], and the node with the lowest
-/// value is selected. Nodes are selected in proportion to their weights. If one weight changes,
+/// score -ln(u) / weight, where u is a hash of key and node in (0, 1], and the node with the lowest
+/// score is selected. Nodes are selected in proportion to their weights. If one weight changes,
 /// keys move only to or from that node. The algorithm must never change: the same input gives the
 /// same result on every platform and in every version. Does not allocate.
 /// </summary>
 /// <remarks>
 /// The hash and the logarithm use integers (<see cref="FrozenHash"/>, <see cref="FixedLog"/>). The
 /// conversion and the division that follow are single IEEE 754 operations, which are rounded in the
-/// same way everywhere. If two values are equal, the lower id is selected, so the order of the
+/// same way everywhere. If two scores are equal, the lower id is selected, so the order of the
 /// nodes does not matter.
 /// </remarks>
 internal static class Straw2
@@ -59,13 +59,14 @@ internal static class Straw2
     }
 
     /// <summary>
-    /// Returns the value of a node for a key: -ln(u) / weight in units of 2^-56. The lowest value
-    /// wins. It is infinite if the node cannot be selected.
+    /// Returns a node's score for a key, in units of 2^-56. The score is -ln(u) / weight, where u is
+    /// a hash of the key and the node in (0, 1]. The node with the lowest score is selected. The
+    /// score is infinite if the node cannot be selected.
     /// </summary>
     public static double Draw(ulong key, uint node, double weight) => Draw(Hash(key, node), weight);
 
     /// <summary>
-    /// Returns the value of a node, -ln(u) / weight, for a precomputed <see cref="Hash"/>.
+    /// Returns a node's score for a key, given the precomputed <see cref="Hash"/> of both.
     /// </summary>
     public static double Draw(ulong hash, double weight) =>
         weight > 0 && double.IsFinite(weight)
@@ -73,15 +74,15 @@ internal static class Straw2
             : double.PositiveInfinity;
 
     /// <summary>
-    /// Returns true if a node's value is certainly greater than <paramref name="shortest"/>. This test
-    /// is ten times faster than <see cref="Draw(ulong, double)"/> and rules out most nodes.
+    /// Returns true if a node's score is certainly greater than <paramref name="shortest"/>. This
+    /// test is ten times faster than <see cref="Draw(ulong, double)"/> and rules out most nodes.
     /// </summary>
     public static bool IsLonger(ulong hash, double weight, double shortest) =>
         FixedLog.NegativeLogAtLeast(hash) > shortest * weight;
 
     /// <summary>
-    /// Returns the 64 bits from which u is computed. They are independent for each pair of key and
-    /// node.
+    /// Returns a 64-bit hash of a key and a node, from which the node's score is computed. The hashes
+    /// of different pairs are statistically independent.
     /// </summary>
     public static ulong Hash(ulong key, uint node) =>
         FrozenHash.Mix(FrozenHash.Mix(key) ^ FrozenHash.Mix(~(ulong)node));

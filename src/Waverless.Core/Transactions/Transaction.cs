@@ -45,7 +45,9 @@ internal sealed class Transaction(
             IncludesUnconfirmed = call.RunsEarly,
         };
 
-    /// <summary>Reads a key of the home partition, including the run's own writes.</summary>
+    /// <summary>
+    /// Reads a key of the home partition. The result reflects this transaction's buffered writes.
+    /// </summary>
     public async ValueTask<KvRead> GetAsync(
         KvKey key,
         IBufferWriter<byte> into,
@@ -66,7 +68,10 @@ internal sealed class Transaction(
         return read;
     }
 
-    /// <summary>Reads a page of the home partition, without the run's own writes.</summary>
+    /// <summary>
+    /// Reads a page of keys from the home partition. The result does not reflect this transaction's
+    /// buffered writes.
+    /// </summary>
     public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
         var snapshot = await SnapshotAsync(ct);

@@ -10,8 +10,8 @@ internal static class ContextArgument
     private const string Keys = "global::Waverless.Runtime.FunctionContextKeyExtensions";
 
     /// <summary>
-    /// Returns the argument. Null if the parameter receives neither the context nor one of its
-    /// properties.
+    /// Returns the argument that generated code passes for a parameter. Null if the parameter
+    /// receives neither the function context nor one of its properties.
     /// </summary>
     public static Argument? Read(IParameterSymbol parameter)
     {

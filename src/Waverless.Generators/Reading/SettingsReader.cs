@@ -128,7 +128,7 @@ internal static class SettingsReader
         return $".Batch({Number(events)}, {Milliseconds(within)})";
     }
 
-    /// <summary>Returns an expression for a time span in milliseconds.</summary>
+    /// <summary>Returns C# code that creates a <c>TimeSpan</c> from a number of milliseconds.</summary>
     public static string Milliseconds(object? value) =>
         $"global::System.TimeSpan.FromMilliseconds({Number(value)}L)";
 

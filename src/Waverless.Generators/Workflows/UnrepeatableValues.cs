@@ -63,7 +63,10 @@ internal static class UnrepeatableValues
             _ => null,
         };
 
-    /// <summary>A value that is only logged does not change what the workflow does.</summary>
+    /// <summary>
+    /// Returns whether an operation is a logging call. A value that is only logged does not change
+    /// what the workflow does.
+    /// </summary>
     private static bool IsLogging(IOperation operation) =>
         operation is IInvocationOperation
         && MemberUse.Of(operation) is { } use

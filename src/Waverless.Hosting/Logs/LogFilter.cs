@@ -15,7 +15,8 @@ namespace Waverless.Hosting.Logs;
 internal sealed record LogFilter(string? App, string? Function, string? Text, LogLevel Least)
 {
     /// <summary>
-    /// Prefix of the log categories of functions and apps, followed by the address.
+    /// Prefix of the log categories of apps and functions. The rest of the category is <c>app</c> or
+    /// <c>app/function</c>.
     /// </summary>
     public const string Functions = "Waverless.Functions.";
 

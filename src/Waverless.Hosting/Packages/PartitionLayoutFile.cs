@@ -77,10 +77,10 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
     }
 }
 
-/// <summary>The partition settings of an app in the file.</summary>
+/// <summary>The stored form of an app's partition settings.</summary>
 /// <param name="Partitions">Number of partitions.</param>
 /// <param name="Keys">
-/// Patterns with the index of the placeholder that selects the partition.
+/// Maps each key pattern to the index of the placeholder that selects the partition.
 /// </param>
 internal sealed record StoredLayout(int Partitions, Dictionary<string, int>? Keys)
 {

@@ -10,8 +10,8 @@ internal sealed class ProcessUsage(TimeProvider time)
     private readonly CpuShare _cpu = new(time);
 
     /// <summary>
-    /// Returns the processor share since the previous call and the current memory share. Not
-    /// thread-safe.
+    /// Returns this process's CPU usage since the previous call and its current memory usage, each as
+    /// a fraction of the available amount. Not thread-safe.
     /// </summary>
     public NodeUsage Read() => new((float)_cpu.Take(), MemoryShare());
 

@@ -291,9 +291,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Returns whether new work gets the next permit. New work and yielding threads alternate, so that
-    /// neither delays the other for long. This method does not advance the alternation, because it can be
-    /// called several times before a permit is given.
+    /// Returns whether the next permit goes to new work instead of a yielding thread. The two take
+    /// turns, so that neither delays the other for long. This method changes no state, because it can
+    /// be called several times before a permit is given.
     /// </summary>
     private bool NewWorkIsNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_workHadItsTurn);

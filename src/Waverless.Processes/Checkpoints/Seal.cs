@@ -15,7 +15,7 @@ internal static class Seal
     /// <summary>Records all files in a folder.</summary>
     /// <param name="folder">Complete folder.</param>
     /// <param name="use">
-    /// Key of the environment that the files are valid for, as one line of text.
+    /// Single-line string that identifies the environment in which the files are valid.
     /// </param>
     public static void Write(string folder, string use)
     {

@@ -257,8 +257,8 @@ internal sealed class SharedInstance(
     }
 
     /// <summary>
-    /// Tries to use an idle process to prepare faster starts, for example by creating a checkpoint.
-    /// New calls wait until a process is available again.
+    /// Tries to use an idle process to speed up later starts, for example by creating a checkpoint of
+    /// it. Meanwhile, new calls wait until a process is available again.
     /// </summary>
     private bool TryLearn(ProcessInstance idle)
     {

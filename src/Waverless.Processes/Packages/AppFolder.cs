@@ -131,7 +131,8 @@ internal sealed class AppFolder(string root)
         File.WriteAllBytes(file, content);
         if (!OperatingSystem.IsWindows())
         {
-            // Zip files that were created on other systems may lack the executable permission.
+            // Make the file executable, because a zip file from another system may not store this
+            // permission.
             File.SetUnixFileMode(file, Private);
         }
     }

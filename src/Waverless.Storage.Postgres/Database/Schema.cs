@@ -26,11 +26,11 @@ internal static class Schema
         """;
 
     /// <summary>
-    /// Creates the tables. Log entries are not compressed, because they are soon deleted. Pages of
-    /// the partition and node tables are only half full, so that an updated row stays on its page
-    /// and the index does not change. The epoch and the checkpoint of a partition are in a unique
-    /// index, so that a change to them waits for statements that hold the row with FOR KEY SHARE,
-    /// and later statements see the change.
+    /// SQL that creates the tables. Log entries are not compressed, because they are soon deleted.
+    /// Pages of the partition and node tables are only half full, so that an updated row stays on its
+    /// page and the index does not change. A partition's epoch and checkpoint columns are part of a
+    /// unique index. An update of these columns therefore waits for statements that have locked the
+    /// row with FOR KEY SHARE, and later statements see the update.
     /// </summary>
     public static readonly string Create = $"""
         CREATE TABLE IF NOT EXISTS wv_cluster (

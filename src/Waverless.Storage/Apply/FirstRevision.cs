@@ -13,10 +13,10 @@ namespace Waverless.Storage.Apply;
 internal static class FirstRevision
 {
     /// <summary>
-    /// Number of bits by which the time in milliseconds is shifted, which reserves 1,024 revision
-    /// numbers per millisecond. A partition with fewer than a million commits per second on average
-    /// therefore never reaches the first number of the partition that replaces it. Until the year
-    /// 2298, the numbers stay below 2^53, up to which JavaScript represents integers exactly.
+    /// The first revision number is the time in milliseconds, shifted left by this many bits. This
+    /// reserves 1,024 numbers per millisecond. If a partition averages fewer than a million commits
+    /// per second, it cannot use a number that is assigned after a later restore. Until the year
+    /// 2298, the numbers stay below 2^53, so JavaScript represents them exactly.
     /// </summary>
     private const int NumbersPerMsBits = 10;
 
@@ -24,7 +24,8 @@ internal static class FirstRevision
     public const long CreationTimeMs = 0;
 
     /// <summary>
-    /// Amount that is added to the last issued revision number if the clock does not give a higher number.
+    /// Amount that a restore adds to the newest revision number in the backup, if the number that is
+    /// computed from the current time is not higher.
     /// </summary>
     private const ulong Gap = 1UL << 40;
 

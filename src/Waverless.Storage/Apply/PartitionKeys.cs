@@ -21,7 +21,7 @@ internal readonly struct PartitionKeys(uint number)
     public const int PositionBytes = 21;
 
     /// <summary>
-    /// Length in bytes of the longest function name. The length must fit in one byte.
+    /// Maximum length of a function name in bytes. Keys store this length in a single byte.
     /// </summary>
     public const int FunctionBytesMax = 255;
 
@@ -63,7 +63,7 @@ internal readonly struct PartitionKeys(uint number)
     public void ChangeLog(Span<byte> to, ulong revision) =>
         BinaryPrimitives.WriteUInt64BigEndian(Prefix(to, KeySpace.ChangeLog), revision);
 
-    /// <summary>Writes the key of an entry in a client's command window.</summary>
+    /// <summary>Writes the key of the record that stores one of a client's latest command ids.</summary>
     public void Command(Span<byte> to, ulong client, byte slot)
     {
         var rest = Prefix(to, KeySpace.Commands);

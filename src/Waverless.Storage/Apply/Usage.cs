@@ -13,7 +13,8 @@ internal readonly record struct Usage(long Keys, long Bytes)
     private const int ValueBytes = 2 * sizeof(long);
 
     /// <summary>
-    /// Reads the stored usage, which every commit updates. Null if no commit had a quota yet.
+    /// Reads the stored usage of a partition. Null if no commit has had a quota yet. Once the usage
+    /// is stored, every commit updates it.
     /// </summary>
     public static Usage? Load(IKeyspaceView keyspace, PartitionKeys keys)
     {

@@ -17,7 +17,8 @@ internal ref struct RecordReader(ReadOnlySpan<byte> batch, int offset)
     public ReadOnlySpan<byte> Key { get; private set; }
 
     /// <summary>
-    /// Value of a written record, or end of a deleted range. Empty for a deletion.
+    /// For a write, the written value. For a range deletion, the end of the range. Empty for the
+    /// deletion of a single key.
     /// </summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 

@@ -336,8 +336,8 @@ internal sealed class Link
         );
 
     /// <summary>
-    /// Returns the first request channel that is not full. Small messages then share writes, and
-    /// large messages do not delay them.
+    /// Returns the first request channel that is not full. As a result, small messages are sent
+    /// together in one write and do not wait behind large messages.
     /// </summary>
     private RequestLane Lane()
     {

@@ -13,9 +13,10 @@ internal sealed class PlainBody(WireChannel channel) : IStreamBody
     public int HeadRoom => 0;
 
     /// <summary>
-    /// Reads the available data. A cancelled QUIC read would abort the direction, so only the wait
-    /// for data can be cancelled. The wait is an empty read, which completes when data is
-    /// available. After a cancellation, the next call reuses this empty read.
+    /// Reads the available data. Cancelling a QUIC read would abort the stream's incoming direction,
+    /// so only the wait for data can be cancelled. The method waits with a zero-byte read, which
+    /// completes when data is available. After a cancellation, the next call reuses that pending
+    /// read.
     /// </summary>
     public async ValueTask<int> ReadAsync(Memory<byte> into, CancellationToken ct)
     {

@@ -32,7 +32,7 @@ internal sealed class GuestOutput
     private byte[]? _result;
     private int _loggedBytes;
 
-    /// <summary>Returns the current result in its own array.</summary>
+    /// <summary>Returns the current result. Later output does not change the returned bytes.</summary>
     internal ReadOnlyMemory<byte> TakeResult()
     {
         if (_result is not null)

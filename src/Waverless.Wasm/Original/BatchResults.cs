@@ -53,8 +53,8 @@ internal sealed class BatchResults
     }
 
     /// <summary>
-    /// Records the value that an operation of the current batch has read, which is at the end of
-    /// the buffer. A length of -1 means that the key does not exist.
+    /// Records that an operation of the current batch has read a value. The value must be at the end
+    /// of <see cref="Values"/>. A length of -1 means that the key does not exist.
     /// </summary>
     internal void Add(int operation, int length) =>
         _entries.Add(new Entry(operation, _values.Length - Math.Max(length, 0), length));

@@ -28,7 +28,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
     private readonly List<ChannelWriter<ServerEvent>> _listeners = [];
     private bool _isLooking;
 
-    /// <summary>Sends events to one client until it is cancelled.</summary>
+    /// <summary>Sends events to one client until <paramref name="ct"/> is cancelled.</summary>
     public async Task FollowAsync(ChannelWriter<ServerEvent> events, CancellationToken ct)
     {
         lock (_lock)

@@ -2,7 +2,10 @@ using HdrHistogram;
 
 namespace Waverless.Cli.Bench.Load;
 
-/// <summary>Results of the calls that were due within one or a few seconds.</summary>
+/// <summary>
+/// Results of the calls that were scheduled for one interval of a benchmark run. An interval lasts
+/// one second, or several seconds in long runs.
+/// </summary>
 internal sealed class RecordedPoint
 {
     /// <summary>

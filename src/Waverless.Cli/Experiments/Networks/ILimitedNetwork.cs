@@ -4,8 +4,8 @@ using Waverless.Cli.Children;
 namespace Waverless.Cli.Experiments.Networks;
 
 /// <summary>
-/// A network with limited bandwidth and a delay between nodes on this machine. Node ids start at 1.
-/// HTTP requests of the tool are not limited.
+/// A network that connects nodes on this machine, limits their bandwidth and adds a delay. The limits
+/// do not apply to the tool's HTTP requests. Node ids start at 1.
 /// </summary>
 internal interface ILimitedNetwork : IAsyncDisposable
 {

@@ -1,6 +1,9 @@
 namespace Waverless.Cluster.Membership;
 
-/// <summary>Processes claims about nodes, and decides which ones are valid.</summary>
+/// <summary>
+/// Processes claims, which are reports about the state of a member, and decides which claims are
+/// valid.
+/// </summary>
 internal sealed class MemberClaims(
     MembershipOptions options,
     MemberTable table,
@@ -210,7 +213,8 @@ internal sealed class MemberClaims(
     }
 
     /// <summary>
-    /// Tries to reach a node that is marked as down here but that another node reports as running.
+    /// Tries to reach a member if this node has marked it as down but another node reports it as
+    /// running.
     /// </summary>
     private void NoteSign(TimeSpan now, MemberEntry entry, MemberRecord claim)
     {

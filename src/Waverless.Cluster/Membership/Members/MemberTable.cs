@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Waverless.Cluster.Membership;
 
-/// <summary>The other members in the view of a node.</summary>
+/// <summary>This node's records of the other members of the cluster.</summary>
 internal sealed class MemberTable(NodeId self, Random random)
 {
     private readonly Dictionary<NodeId, MemberEntry> _entries = [];

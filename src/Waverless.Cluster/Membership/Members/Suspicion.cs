@@ -1,8 +1,9 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// A suspicion and the nodes that share it (LHA-Suspicion of Lifeguard). The more nodes suspect the
-/// same member independently, the sooner the member is marked as out.
+/// Tracks the nodes that suspect that a member has failed. The more nodes suspect the member
+/// independently, the sooner the member is marked as down. This is the LHA-Suspicion technique of
+/// Lifeguard, an extension of the SWIM protocol.
 /// </summary>
 internal sealed class Suspicion
 {

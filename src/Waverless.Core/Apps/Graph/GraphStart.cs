@@ -4,8 +4,8 @@ namespace Waverless.Apps;
 /// <param name="Function">Function that is started.</param>
 /// <param name="Kind">Kind of the trigger.</param>
 /// <param name="On">
-/// The HTTP method with the route, or the key pattern, timer or functions of the trigger. Null for
-/// calls and messages.
+/// Details of the trigger, depending on its kind: the HTTP method and route, the key pattern, the
+/// timer's schedule, or the functions whose dead letters are handled. Null for calls and messages.
 /// </param>
 public sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, string? On)
 {

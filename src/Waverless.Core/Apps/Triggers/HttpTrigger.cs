@@ -6,8 +6,8 @@ namespace Waverless.Apps;
 public sealed record HttpTrigger(HttpVerb Verb, CallKind Call)
 {
     /// <summary>
-    /// Route of the requests, such as <c>employees/{id:int}/claims</c>. It is relative to the app,
-    /// unless it begins with a slash. Empty for <c>/{app}</c>, and null for requests to
+    /// Route of the requests, such as <c>employees/{id:int}/claims</c>. The route is relative to the
+    /// app, unless it begins with a slash. An empty string means <c>/{app}</c>. Null means
     /// <c>/{app}/{function}</c>.
     /// </summary>
     public string? Route { get; init; }

@@ -63,7 +63,7 @@ internal sealed class FunctionRuns(FunctionAddress function)
         return true;
     }
 
-    /// <summary>Starts or stops the function's own time series.</summary>
+    /// <summary>Starts to record a time series for this function, or discards the time series.</summary>
     public void Follow(bool isFollowed)
     {
         Course = isFollowed ? new RunTimeSeries() : null;

@@ -32,8 +32,8 @@ internal sealed class RunTally
     }
 
     /// <summary>
-    /// Adds the unconsumed invocation counts to a sum. Marks the counts as consumed if
-    /// <paramref name="take"/> is true.
+    /// Adds invocation counts to <paramref name="sum"/>. Includes only the invocations that have
+    /// ended since the last call in which <paramref name="take"/> was true.
     /// </summary>
     public void AddTo(RunSum sum, bool take)
     {

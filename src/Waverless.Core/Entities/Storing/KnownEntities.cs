@@ -17,7 +17,7 @@ internal sealed class KnownEntities
     private readonly ConcurrentDictionary<KvKey, StoredEntity> _entities = new();
     private int _count;
 
-    /// <summary>States of the indexes, by the keys of their records.</summary>
+    /// <summary>Cached index states, by the key under which each state is stored.</summary>
     public ConcurrentDictionary<KvKey, IndexState> States { get; } = new();
 
     /// <summary>Number of entities.</summary>

@@ -67,8 +67,8 @@ internal sealed class CascadeRegistry(
     }
 
     /// <summary>
-    /// Returns whether a caller waits for a cascade on this node, or may wait for it on another
-    /// node.
+    /// Returns whether a caller may be waiting for a cascade. Always true for a cascade that began on
+    /// another node.
     /// </summary>
     public bool IsAwaited(in CascadeRef cascade) => IsForeign(cascade) || Find(cascade) is not null;
 

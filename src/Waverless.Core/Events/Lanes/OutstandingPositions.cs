@@ -1,10 +1,10 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the positions of the ready events of one priority that are in memory and not yet deleted
-/// from the store. The store has no such events below the lowest tracked position. Positions that are
-/// read out of order, for example for an ordering key that was skipped, are kept in a separate set.
-/// Not thread-safe: callers hold the lock of the lane.
+/// Tracks the positions of ready events that were loaded into memory and are not yet deleted from the
+/// store. Each instance covers one priority. The store has no ready events of that priority below the
+/// lowest tracked position. Positions that are read out of order, for example for an ordering key
+/// that was skipped, are kept in a separate set. Not thread-safe: callers hold the lock of the lane.
 /// </summary>
 internal sealed class OutstandingPositions
 {
@@ -39,7 +39,7 @@ internal sealed class OutstandingPositions
         _entries[_first + _count++] = new Entry(position.Revision, position.Ordinal);
     }
 
-    /// <summary>Adds a position that is lower than the highest position.</summary>
+    /// <summary>Adds a position out of order, after a higher position was already added.</summary>
     public void AddLate(in EventPosition position) =>
         _late.Add((position.Revision, position.Ordinal));
 

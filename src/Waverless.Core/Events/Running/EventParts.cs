@@ -8,8 +8,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Dependencies and settings that are shared by all classes that process events. None of the
-/// dependencies runs functions.
+/// Dependencies and settings that are shared by all classes that process events. The services that
+/// run functions are not included.
 /// </summary>
 internal sealed record EventParts
 {

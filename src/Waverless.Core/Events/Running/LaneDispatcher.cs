@@ -51,7 +51,8 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     public bool TryQueue(IThreadWork work) => threads.TryQueue(work);
 
     /// <summary>
-    /// Releases a guest thread and starts the next waiting lane with a long-running function.
+    /// Called when a lane of a long-running function releases its guest thread. Starts the next lane
+    /// that waits for a thread for long-running work.
     /// </summary>
     public void EndLongDrain()
     {
@@ -88,8 +89,9 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     }
 
     /// <summary>
-    /// Runs the next events, up to <see cref="EventsPerTurn"/>. Returns whether there are more
-    /// events to run. If a waiter is given, all work happens on the calling guest thread.
+    /// Runs up to <see cref="EventsPerTurn"/> events of a lane. Returns whether there are more events
+    /// to run. If <paramref name="waiter"/> is not null, all work happens on the calling guest
+    /// thread.
     /// </summary>
     private async ValueTask<bool> DrainTurnAsync(FunctionLane lane, ThreadWaiter? waiter)
     {

@@ -12,9 +12,9 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Registers that a guest thread waits for a free slot of a called function. Returns false if the
-    /// wait would cause a deadlock. This happens if the last free thread would block while a call that
-    /// holds one of the awaited slots is itself waiting for a thread.
+    /// Records that a guest thread waits for a concurrency slot of a called function. Returns false
+    /// if the wait would cause a deadlock: all guest threads would wait for slots, while a call that
+    /// holds one of those slots waits for a thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

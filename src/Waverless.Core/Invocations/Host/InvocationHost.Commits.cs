@@ -24,7 +24,9 @@ internal sealed partial class InvocationHost
             : CommitNow(function, batch, reachesOther, ct);
     }
 
-    /// <summary>Commits a batch once all commits that the function may have read are durable.</summary>
+    /// <summary>
+    /// Waits until all data that the function may have read is durable, then commits a batch.
+    /// </summary>
     private async ValueTask<CommitResult> CommitConfirmedAsync(
         DeployedFunction function,
         KvBatch batch,
@@ -86,8 +88,9 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns whether the function may continue before its commit is durable. If the commit is
-    /// lost, all later effects of the function are lost with it, and its event runs again.
+    /// Returns whether the function may continue before its commit is durable. If the commit is lost,
+    /// all later effects of the function are lost too, and the event that started the function runs
+    /// again.
     /// </summary>
     private bool MayContinueEarly(DeployedFunction function, KvBatch batch, bool reachesOther) =>
         _isEarly
@@ -205,7 +208,7 @@ internal sealed partial class InvocationHost
         new() { IncludesUnconfirmed = _isEarly && partition == Call.Home };
 
     /// <summary>
-    /// Waits until all commits that the function may have read are durable. Must be called before the
+    /// Waits until all data that the function may have read is durable. Must be called before the
     /// function has an effect outside of its partition.
     /// </summary>
     private async ValueTask ConfirmAsync(CancellationToken ct)

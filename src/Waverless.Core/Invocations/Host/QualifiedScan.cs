@@ -25,7 +25,7 @@ internal readonly struct QualifiedScan
 
         _prefix = asked.From.Span[..(app.Length + 2)].ToArray();
 
-        // If the end of the range lacks the other app's prefix, scan to the last key of that app.
+        // If the end of the range lacks the prefix "@app/", scan to the last key of that app.
         var to = asked.To.Span.StartsWith(_prefix) ? asked.To.Utf8[_prefix.Length..] : default;
         var key = new KvKey(asked.From.Utf8[_prefix.Length..]);
         Partition = commits.PartitionOf(Encoding.ASCII.GetString(app), from);
@@ -38,7 +38,9 @@ internal readonly struct QualifiedScan
     /// <summary>Range within the partition.</summary>
     public KvRange Range { get; }
 
-    /// <summary>Adds the prefix of the other app to the keys of a page.</summary>
+    /// <summary>
+    /// Adds the prefix <c>@other-app/</c> to the keys of a page if the scan reads another app.
+    /// </summary>
     public KvPage Qualify(KvPage page)
     {
         if (_prefix.Length == 0)

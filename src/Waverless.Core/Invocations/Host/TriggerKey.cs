@@ -19,7 +19,10 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
 
     public readonly bool Is(ReadOnlySpan<byte> key) => !Key.IsEmpty && key.SequenceEqual(Key.Span);
 
-    /// <summary>Records the revision of the key that the function has read.</summary>
+    /// <summary>
+    /// Records the revision that the function has read, if <paramref name="key"/> is the key that
+    /// triggered the function.
+    /// </summary>
     public void Read(ReadOnlySpan<byte> key, ulong number)
     {
         if (Is(key) && number != 0)
@@ -49,9 +52,9 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     }
 
     /// <summary>
-    /// Makes deletes of the key conditional on its revision. Returns the same commit if it contains
-    /// no such delete. A delete after a write in the same commit stays unconditional, because it
-    /// removes only the function's own value.
+    /// Makes each delete of the triggering key conditional on the key's revision. Returns the commit
+    /// unchanged if it does not delete that key. A delete after a write in the same commit stays
+    /// unconditional, because it removes only the function's own value.
     /// </summary>
     /// <param name="commit">A batch of the function.</param>
     /// <param name="isOneCommit">

@@ -67,8 +67,8 @@ internal sealed record WorkflowInput(
     private const int Lines = 5;
 
     /// <summary>
-    /// Parses the description that is stored in an event's key. Null if the event is not a message
-    /// to a workflow.
+    /// Parses a <see cref="WorkflowInput"/> from an event's key. Returns null if the event is not a
+    /// message to a workflow.
     /// </summary>
     public static WorkflowInput? Of(EventRecord? record)
     {

@@ -6,7 +6,7 @@ namespace Waverless.Kv.Logs;
 /// </summary>
 internal interface ISharedLog
 {
-    /// <summary>Returns the partitions of the given shards that have a log.</summary>
+    /// <summary>Returns the partitions that have a log and belong to the given shards.</summary>
     /// <exception cref="StorageException">The database cannot be reached.</exception>
     Task<IReadOnlyList<LogHead>> FindAsync(IReadOnlyCollection<int> shards, CancellationToken ct);
 

@@ -4,8 +4,8 @@ using System.IO.Pipelines;
 namespace Waverless.Messaging.Memory;
 
 /// <summary>
-/// Transfers the bytes of a stream in one direction, with the delay of the simulated connection.
-/// Only the relay reads the first pipe and writes to the second.
+/// Transfers the bytes of a stream in one direction, with the delay of the simulated connection. The
+/// relay is the only reader of the sender's pipe and the only writer of the receiver's pipe.
 /// </summary>
 internal sealed class StreamRelay
 {

@@ -117,7 +117,8 @@ internal static class SensitiveMembers
             return;
         }
 
-        // Attributes of a record's parameters apply to the parameters of its constructor.
+        // In a positional record, the compiler puts attributes on the constructor's parameters, not
+        // on the properties.
         var parameters = type.GetConstructors()
             .SelectMany(static constructor => constructor.GetParameters())
             .Where(static parameter => IsSensitive(parameter))

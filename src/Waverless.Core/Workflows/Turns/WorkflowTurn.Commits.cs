@@ -97,7 +97,10 @@ internal sealed partial class WorkflowTurn
         return !_mustSave;
     }
 
-    /// <summary>Commits new items until the remaining items fit into the final commit.</summary>
+    /// <summary>
+    /// Commits new history items in checkpoints until the remaining items fit into the turn's final
+    /// commit.
+    /// </summary>
     private async ValueTask SaveAllAsync()
     {
         while (!Save())

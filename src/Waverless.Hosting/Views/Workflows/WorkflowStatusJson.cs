@@ -35,7 +35,7 @@ internal static class WorkflowStatusJson
         json.WriteIfAny("error", workflow.Error);
     }
 
-    /// <summary>Writes the history of a workflow and its result.</summary>
+    /// <summary>Writes a workflow's history and result.</summary>
     public static void WriteHistory(
         Utf8JsonWriter json,
         IReadOnlyList<WorkflowStep> steps,

@@ -18,8 +18,8 @@ internal readonly struct ReadTime
     }
 
     /// <summary>
-    /// Returns the time for a read of a partition. It is not earlier than the newest commit, unless
-    /// the clock has been set back since.
+    /// Returns the store time for a read of a partition. This time is not earlier than the
+    /// partition's newest commit, unless the clock was set back after that commit.
     /// </summary>
     public static ReadTime Of(EngineContext context, Partition partition) =>
         new(context.Time, partition.Progress.StoreTimeMs);
