@@ -47,7 +47,7 @@ internal static class AccessRules
         if (services.GetService<IAuthorizationPolicyProvider>() is not { } policies)
         {
             throw new InvalidOperationException(
-                $"The function '{function}' requires authorization, but the host has not added it; call "
+                $"The function '{function}' requires authorization, which the host has not set up; call "
                     + "'builder.Services.AddAuthorization()'."
             );
         }

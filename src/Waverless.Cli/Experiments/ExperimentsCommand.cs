@@ -53,12 +53,12 @@ internal static class ExperimentsCommand
 
     private static readonly Option<FunctionKind[]> Kinds = new("--runtime")
     {
-        Description = "Only this runtime. May be repeated. --only then defaults to 'runtimes'",
+        Description = "Measures only this runtime. May be repeated. Makes --only default to 'runtimes'",
     };
 
     private static readonly Option<string?> Out = new("--out")
     {
-        Description = "Writes FILE.json for the dashboard's page Compare, and FILE.html with plots",
+        Description = "Writes FILE.json for the dashboard's Compare page, and FILE.html with plots",
         HelpName = "FILE.json",
     };
 
@@ -179,7 +179,7 @@ internal static class ExperimentsCommand
         {
             if (kind == FunctionKind.Process && OperatingSystem.IsWindows())
             {
-                run.Output.Note("Skipping processes, which require a Unix system.");
+                run.Output.Note("Skipping the process runtime, which requires a Unix system.");
                 continue;
             }
 

@@ -30,7 +30,7 @@ internal readonly struct WatchFrame
                 ChangeTag => new() { Change = ToChange(WatchChange.Parser.ParseFrom(body)) },
                 RefusalTag => new() { Refusal = Refusal.Parser.ParseFrom(body) },
                 FailureTag => new() { Failure = StorageFailure.Parser.ParseFrom(body) },
-                _ => throw new InvalidDataException($"A watch received the unknown tag {tag}."),
+                _ => throw new InvalidDataException($"A watch message has the unknown tag {tag}."),
             };
         }
         catch (InvalidProtocolBufferException unreadable)
