@@ -33,8 +33,9 @@ internal sealed class FailureDetails
     }
 
     /// <summary>
-    /// Returns whether the caller sees the details. This is always the case for callers with a role
-    /// in the management API, and for routes without this metadata, which check access themselves.
+    /// Returns whether the caller may see the reason for a failure. Always true for callers with a
+    /// role in the management API. Also true for routes without <see cref="FailureDetails"/>
+    /// metadata, because those routes check access themselves.
     /// </summary>
     public static async ValueTask<bool> AreShownToAsync(HttpContext context) =>
         Of(context) is not { } details

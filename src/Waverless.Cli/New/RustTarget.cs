@@ -9,8 +9,8 @@ internal static class RustTarget
     public const string Name = "wasm32-unknown-unknown";
 
     /// <summary>
-    /// Returns whether the standard library for the target is installed. True if this cannot be
-    /// determined, because the compiler then reports the problem itself.
+    /// Returns whether Rust's standard library for the WebAssembly target is installed. Also returns
+    /// true if the check fails, because the compiler reports any problem during the build.
     /// </summary>
     /// <param name="rustc">Path of the compiler.</param>
     /// <param name="ct">Stops waiting for the compiler.</param>

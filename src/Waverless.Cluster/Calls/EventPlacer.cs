@@ -9,11 +9,11 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Selects the node for each event. By default, an event runs on the owner of its partition. It runs on
-/// a remote node if the function's affinity excludes the owner, or if the owner is busy and the
-/// scheduler selects another node. The remote run completes the event in its own commit, unless the
-/// event is already completed. If the remote node is lost, another node runs the event. If the function
-/// is still running after its deadline, the event waits for the function to end.
+/// Selects the node for each event. By default, an event runs on the owner of its partition. It runs
+/// on a remote node if the function's affinity excludes the owner, or if the owner is busy and the
+/// scheduler selects another node. The function's commit on the remote node also completes the event,
+/// unless the event is already completed. If the remote node is lost, another node runs the event. If
+/// the function is still running after its deadline, the event waits for the function to end.
 /// </summary>
 internal sealed class EventPlacer(
     NodePicker picker,
@@ -130,8 +130,8 @@ internal sealed class EventPlacer(
     }
 
     /// <summary>
-    /// Waits for a function that is still running on another node after its deadline. Returns no
-    /// reply if the node has no record of the run or has not responded for too long.
+    /// Waits for a function that is still running on another node after its deadline. The result
+    /// contains no reply if that node has no record of the run or has been unresponsive for too long.
     /// </summary>
     /// <exception cref="OperationCanceledException">The node was lost or has restarted.</exception>
     private async ValueTask<PeerAnswer<RunReply>> WaitForOutcomeAsync(
@@ -171,8 +171,8 @@ internal sealed class EventPlacer(
     }
 
     /// <summary>
-    /// Selects another node after one was lost. If no other node may run the event, this node runs
-    /// it, provided that affinity allows that.
+    /// Selects a new node for an event after the selected node was lost. If no other node may run the
+    /// event, selects this node, provided that the function's affinity allows this node.
     /// </summary>
     private CallPlace Next(DeployedFunction function, PartitionId home, HashSet<NodeId> lost)
     {

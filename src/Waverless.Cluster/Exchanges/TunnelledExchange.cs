@@ -68,8 +68,8 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
     }
 
     /// <summary>
-    /// Forwards the request to the process. The other node ends the stream when it has the
-    /// response.
+    /// Forwards the HTTP request to the app's process. The node that sent the request ends the stream
+    /// when it has received the response.
     /// </summary>
     private async Task SendAsync(Stream process, CancellationTokenSource ending)
     {

@@ -7,8 +7,9 @@ namespace Waverless.Cluster.Leases;
 internal sealed class LostNodes
 {
     /// <summary>
-    /// Maximum time between two reads of the registered nodes. After a longer gap, the renewal
-    /// timeout restarts for all nodes, because the database was probably unavailable to them as well.
+    /// Maximum time between two reads of the registered nodes. A longer gap suggests a database
+    /// outage, during which no node could renew its registration. The renewal timeout then restarts
+    /// for all nodes.
     /// </summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(3);
 

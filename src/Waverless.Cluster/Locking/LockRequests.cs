@@ -11,8 +11,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Locking;
 
 /// <summary>
-/// Grants locks on keys that this node owns to other nodes. Their requests wait in the same queues
-/// as local ones. A lock ends when it is released or when its lease expires.
+/// Handles lock requests from other nodes for keys that this node owns. Remote and local requests
+/// wait in the same queues. A lock ends when it is released or when its lease expires.
 /// </summary>
 internal sealed class LockRequests(
     LockLeases locks,

@@ -40,8 +40,8 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
     }
 
     /// <summary>
-    /// Takes updates up to a total size. An update is removed after it was taken
-    /// <paramref name="timesMax"/> times.
+    /// Adds updates with a total size of at most <paramref name="bytes"/> to <paramref name="into"/>.
+    /// An update is removed from the queue after it has been taken <paramref name="timesMax"/> times.
     /// </summary>
     public void Take(int bytes, int timesMax, List<KeyValuePair<NodeId, T>> into)
     {

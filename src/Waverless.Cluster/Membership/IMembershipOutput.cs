@@ -18,8 +18,8 @@ internal interface IMembershipOutput
     void Forgotten(MemberRecord member);
 
     /// <summary>
-    /// Called when a suspected node has proved that it is alive, with the duration of the
-    /// suspicion.
+    /// Called when a suspected node has proved that it is alive. <paramref name="after"/> is how long
+    /// the node was suspected.
     /// </summary>
     void Refuted(MemberRecord member, TimeSpan after);
 

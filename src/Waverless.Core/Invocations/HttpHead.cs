@@ -9,12 +9,9 @@ namespace Waverless.Invocations;
 /// </param>
 internal sealed record HttpHead(string Query, ImmutableArray<KeyValuePair<string, string>> Headers)
 {
-    /// <summary>
-    /// Whether the head contains only a query string. This is the case for .NET functions, whose
-    /// parameters can be bound to the query string but not to headers.
-    /// </summary>
+    /// <summary>Whether this instance contains only a query string and no headers.</summary>
     public bool IsQueryOnly => Headers.IsEmpty;
 
-    /// <summary>Creates a head that contains only a query string.</summary>
+    /// <summary>Creates an instance with a query string and no headers.</summary>
     public static HttpHead OfQuery(string query) => new(query, []);
 }

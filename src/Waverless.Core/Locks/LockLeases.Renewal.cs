@@ -106,8 +106,8 @@ internal sealed partial class LockLeases
         _renewed.TryRemove(holder, out _);
         if (IsHeld(holder))
         {
-            // Marked as lost before the lock is granted to the next request, so that there are
-            // never two holders.
+            // Mark the lock as lost before it is granted to the next request, so that it never has
+            // two holders.
             holder.Lose();
             Release(holder);
         }

@@ -3,8 +3,7 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Runtime;
 
 /// <summary>
-/// A runtime that waits for functions that were started by an event and are still running after
-/// their deadline.
+/// A runtime that keeps waiting for event-triggered functions after their deadline has passed.
 /// </summary>
 internal interface IOverdueSource
 {

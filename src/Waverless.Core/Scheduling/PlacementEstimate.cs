@@ -48,8 +48,9 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Scale in milliseconds of the penalty for less preferred nodes. Each app ranks the nodes by a
-    /// pseudo-random draw, and the scheduler adds the draw times this value to a node's cost.
+    /// Weight in milliseconds of an app's node preference. Each node has a pseudo-random number per
+    /// app, and lower numbers are preferred. The scheduler multiplies that number by this weight and
+    /// adds the product to the node's cost.
     /// </summary>
     public float OrderMs { get; }
 
@@ -60,8 +61,8 @@ internal readonly ref struct PlacementEstimate
     public float LeastRunMs => _runMs * _layout.LeastFactor;
 
     /// <summary>
-    /// Returns whether a node owns the event's partition and is also the node that schedules the event.
-    /// That node schedules all events of the partition, not only a share of them.
+    /// Returns whether a node both owns the invocation's partition and is scheduling the invocation.
+    /// Such a node schedules all events of the partition itself.
     /// </summary>
     public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
 

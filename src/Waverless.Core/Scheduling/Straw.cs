@@ -7,6 +7,7 @@ namespace Waverless.Scheduling;
 /// finite.
 /// </param>
 /// <param name="Domain">
-/// The failure domain of the node, such as a zone or a rack. 0 if the node has its own.
+/// The failure domain of the node, such as a zone or a rack. 0 if the node shares no failure domain
+/// with other nodes.
 /// </param>
 internal readonly record struct Straw(uint Node, double Weight, uint Domain = 0);

@@ -52,8 +52,9 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
             }
             else if (operation.Tag == CommitTag.PutFor)
             {
-                // The store assigns a time that is never earlier than commit.StoreTimeMs, so the sum
-                // is a lower bound for the actual deadline.
+                // For PutFor, DeadlineMs is a duration. The store adds it to a time that is never
+                // earlier than commit.StoreTimeMs, so this sum is a lower bound for the actual
+                // deadline.
                 earliest = Math.Min(earliest, Sum(commit.StoreTimeMs, operation.DeadlineMs));
             }
         }
@@ -107,8 +108,8 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     }
 
     /// <summary>
-    /// Deletes expired keys and fires timers whose deadlines have passed. Returns false if some of
-    /// them must be retried later.
+    /// Deletes expired keys and fires due timers. Returns false if some of the keys or timers must be
+    /// retried later.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or has failed.</exception>
     public async ValueTask<bool> SettleAsync(PartitionId partition, IReadOnlyList<ExpiringKey> due)

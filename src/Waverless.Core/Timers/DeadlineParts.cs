@@ -31,7 +31,9 @@ internal sealed record DeadlineParts
 
     public IStorageEngine Engine => Commits.Engine;
 
-    /// <summary>The local store of this node, even in a cluster.</summary>
+    /// <summary>
+    /// This node's own storage engine, which does not forward requests to other nodes.
+    /// </summary>
     public required IStorageEngine Local { get; init; }
 
     /// <summary>Provides the timestamps of commits. Null if the engine does not support this.</summary>

@@ -5,16 +5,18 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Fires timers. One commit contains the events, the next occurrences of the timers and their new
-/// alarms, and succeeds only if the timers are unchanged. Therefore each occurrence creates its
-/// event exactly once, even after a crash or a retry.
+/// Fires timers. Each timer has an alarm: a key that expires when the timer is due. A single commit
+/// stores the timers' events, next occurrences and new alarms, and succeeds only if the timers are
+/// unchanged. Each occurrence therefore creates its event exactly once, even after a crash or a
+/// retry.
 /// </summary>
 internal sealed class TimerFirings(DeadlineParts parts)
 {
     private const int AttemptsMax = 3;
 
     /// <summary>
-    /// Fires the timers of the given alarms. Returns false if some of them must be retried later.
+    /// Fires the timers whose alarm keys have expired. Returns false if some timers must be retried
+    /// later.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or has failed.</exception>
     public async ValueTask<bool> FireAsync(PartitionId partition, IReadOnlyList<ExpiringKey> alarms)
@@ -35,8 +37,8 @@ internal sealed class TimerFirings(DeadlineParts parts)
     }
 
     /// <summary>
-    /// Fires as many timers as fit into one commit. Returns the number of processed alarms, or 0 if
-    /// the commit was rejected.
+    /// Fires as many timers as fit into one commit. Returns the number of items of
+    /// <paramref name="alarms"/> that were processed, or 0 if the commit was rejected.
     /// </summary>
     private async ValueTask<int> FireSomeAsync(
         PartitionId partition,
@@ -103,7 +105,7 @@ internal sealed class TimerFirings(DeadlineParts parts)
         }
         else if (timer.NextMs != alarm.DeadlineMs)
         {
-            // The alarm belongs to an earlier state of the timer.
+            // The timer's due time has changed since this alarm key was written.
             firing.Discard(key, read.Number, alarm);
         }
         else

@@ -46,7 +46,8 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
             }
         }
 
-        // Release the exclusive turn first, because the called function may have to wait for it.
+        // Release the partition's exclusive turn first. The turn blocks the commits of other atomic
+        // functions, which may include the called function.
         turn?.Dispose();
         var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
         var result = await runner.Invoker.CallAsync(

@@ -10,8 +10,8 @@ namespace Waverless.Views;
 internal static class MergedObject
 {
     /// <summary>
-    /// Name of the property with invocation counts. The merged counts are written directly into the merged
-    /// object.
+    /// Name of the property with invocation counts. In the merged object, the counts become top-level
+    /// properties instead of being nested under this name.
     /// </summary>
     public const string Runs = "runs";
 

@@ -28,7 +28,10 @@ internal readonly record struct ViewPage(string? After, int Limit)
             );
     }
 
-    /// <summary>Writes the page of a list, and <c>next</c> if there are more items.</summary>
+    /// <summary>
+    /// Writes the items of this page as a JSON array. Adds the property <c>next</c> if more items
+    /// follow.
+    /// </summary>
     /// <param name="json">The writer, positioned within an object.</param>
     /// <param name="list">The name of the list property.</param>
     /// <param name="items">All items.</param>

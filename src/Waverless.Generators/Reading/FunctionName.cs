@@ -15,7 +15,8 @@ internal static class FunctionName
             : Of(method.Name);
 
     /// <summary>
-    /// Converts a method name, such as <c>PlaceOrderAsync</c> to <c>place_order</c>.
+    /// Converts a method name to a function name. For example, <c>PlaceOrderAsync</c> becomes
+    /// <c>place_order</c>.
     /// </summary>
     public static string Of(string method)
     {

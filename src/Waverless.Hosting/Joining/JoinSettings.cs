@@ -16,7 +16,7 @@ internal sealed record JoinSettings(IConfigurationSection Section, JoinToken? To
     private const string NodeKey = "Node";
     private static readonly string[] Keys = ["Address", "Token", NodeKey];
 
-    /// <summary>Reads the section.</summary>
+    /// <summary>Reads the join settings from a configuration section.</summary>
     /// <exception cref="ClusterSetupException">
     /// The section has an unknown key or an invalid token.
     /// </exception>

@@ -10,7 +10,7 @@ namespace Waverless.Hosting.Views;
 /// </summary>
 internal sealed class NodeList(ClusterMember? cluster)
 {
-    /// <summary>Name of the member that contains a node's own data in its answer.</summary>
+    /// <summary>Name of the JSON property in which a node returns data about itself.</summary>
     public const string Node = "self";
 
     /// <summary>

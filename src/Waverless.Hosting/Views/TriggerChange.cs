@@ -25,8 +25,8 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     private const string Said = "said";
 
     /// <summary>
-    /// Maximum time to wait for the change. After this time, the node returns its state even if it
-    /// has not applied the change.
+    /// Maximum time to wait until this node has applied a cluster-wide pause or resume command. After
+    /// this time, the node returns its current state.
     /// </summary>
     private static readonly TimeSpan HearsWithin = TimeSpan.FromSeconds(5);
 

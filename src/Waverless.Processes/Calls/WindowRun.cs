@@ -16,8 +16,8 @@ internal static class WindowRun
     /// <param name="connection">Connection to the process.</param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
     /// <returns>
-    /// Completed, with failed events marked in the window, or the failure that ended the whole
-    /// window.
+    /// The failure that ended the whole window, if there was one. Otherwise, a completed result.
+    /// Failures of individual events are recorded in <paramref name="window"/>.
     /// </returns>
     public static async ValueTask<InvocationResult> RunAsync(
         EventWindow window,

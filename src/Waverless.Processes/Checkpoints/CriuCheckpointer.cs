@@ -90,8 +90,8 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
         }
         catch (TimeoutException)
         {
-            // CRIU injects code into the process and was killed before it could remove that code,
-            // so the process is no longer safe to use.
+            // CRIU was killed, and may have left its injected code in the app's process. That process
+            // is no longer safe to use.
             throw new CheckpointException(
                 $"CRIU did not create the checkpoint within {patience}.",
                 isProcessSound: false

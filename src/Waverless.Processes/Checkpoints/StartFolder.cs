@@ -3,9 +3,8 @@ using Waverless.Processes.Packages;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Folder with files that speed up the process starts of one app version. Only the node's user can
-/// access the folder, because a checkpoint contains the whole memory of a process, including
-/// secrets.
+/// Folder with files that let the processes of one app version start faster. Only the node's user can
+/// access the folder, because a checkpoint contains the whole memory of a process, including secrets.
 /// </summary>
 /// <param name="path">Path of the folder. No other loaded version uses it.</param>
 internal sealed class StartFolder(string path)
@@ -33,8 +32,8 @@ internal sealed class StartFolder(string path)
     public string At(string name) => System.IO.Path.Combine(path, name);
 
     /// <summary>
-    /// Restores the modification time that the app's files had when the first process read them.
-    /// The JVM and Python use their stored code only if this time is unchanged.
+    /// Restores the modification time that the app's files had when the first process read them. The
+    /// JVM and Python reuse cached classes and bytecode only if this time is unchanged.
     /// </summary>
     /// <param name="version">Folder with the files of the app version.</param>
     /// <param name="artifact">Path of the app's artifact in this folder.</param>

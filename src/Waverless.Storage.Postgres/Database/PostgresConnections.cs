@@ -46,7 +46,7 @@ internal sealed class PostgresConnections : IAsyncDisposable
         Default("Timeout", (int)ConnectTimeout.TotalSeconds);
         if (settings.Host?.Contains('/', StringComparison.Ordinal) != true)
         {
-            // Unix sockets do not support keepalives.
+            // Enable keepalives only for TCP connections, because Unix sockets do not support them.
             Default("Tcp Keepalive", true);
             Default("Tcp Keepalive Time", 5);
             Default("Tcp Keepalive Interval", 1);

@@ -12,8 +12,8 @@ internal enum ApplyOutcome
     Answered,
 
     /// <summary>
-    /// The commit can be checked only against written records, but earlier commits of its group are
-    /// not written yet. The caller must write these commits first and then check this one again.
+    /// Checking the commit requires the records of earlier commits in its group, which are not
+    /// written yet. The caller must write the earlier commits and then apply this commit again.
     /// </summary>
     WriteGroupFirst,
 }

@@ -97,9 +97,9 @@ internal sealed class CommitApplier
 
         if (_batch.Count == records && IsErasure(commit))
         {
-            // The change log contains no values of the key, so there is nothing to erase. The commit
-            // gets no revision, because its log record would push an older record out of the change
-            // log.
+            // The change log contains no values of the key, so there is nothing to erase. Do not
+            // assign a revision: each revision adds a change log record, which would push out an
+            // older record.
             return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
         }
 
@@ -246,8 +246,8 @@ internal sealed class CommitApplier
     {
         if (deadlineMs != 0)
         {
-            // Written first, because a span returned by the batch is valid only until the next
-            // record.
+            // Add the deadline entry before the value. The span that this method returns is valid
+            // only until the next record is added to the batch.
             var listed = _batch.Put(
                 PartitionKeys.DeadlineBytes(name),
                 sizeof(ulong),
@@ -270,8 +270,8 @@ internal sealed class CommitApplier
         _keys.Value(_batch.Delete(PartitionKeys.PrefixBytes + key.Length), area, key);
 
     /// <summary>
-    /// Removes the deadline list entry of a system record that is deleted early. Without this,
-    /// entries of finished timers would accumulate.
+    /// Removes a system record from the deadline list when the record is deleted before it expires.
+    /// Otherwise, the list would accumulate entries for finished timers.
     /// </summary>
     private void Unlist(ReadOnlySpan<byte> key)
     {
@@ -283,9 +283,10 @@ internal sealed class CommitApplier
     }
 
     /// <summary>
-    /// Removes an entry from the deadline list and deletes its value, unless the value was replaced
-    /// in the meantime. The entry stays if the new value has the same deadline. If the operation
-    /// has revision 0, only the entry is removed.
+    /// Deletes an expired key, unless the key was overwritten after the operation's revision. Also
+    /// removes the key's entry from the deadline list, unless a newer value has the same deadline and
+    /// still needs the entry. An operation with revision 0 always removes the entry and never deletes
+    /// the key.
     /// </summary>
     private void Expire(in CommitOperation o)
     {

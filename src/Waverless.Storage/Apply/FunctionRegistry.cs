@@ -5,10 +5,10 @@ namespace Waverless.Storage.Apply;
 
 /// <summary>
 /// Records which functions have ever had events in a partition, with one entry per function and event
-/// state. Ready events have one entry per priority, with a cursor at the first ready event. Positions
-/// within a priority only increase, so a cursor never moves back. The entries are also stored on disk,
-/// so that a restart finds pending events without scanning the tombstones of completed ones. Not
-/// thread-safe.
+/// state. For the ready state, there is one entry per priority, with a cursor that points to the
+/// first ready event. Positions within a priority only increase, so a cursor never moves back. The
+/// entries are also stored on disk. After a restart, they let the engine find pending events without
+/// scanning the tombstones of completed events. Not thread-safe.
 /// </summary>
 internal sealed class FunctionRegistry
 {

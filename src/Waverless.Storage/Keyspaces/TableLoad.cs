@@ -12,7 +12,7 @@ namespace Waverless.Storage.Keyspaces;
 /// <param name="folder">
 /// New folder for the files. It must be on the same disk as the database, and is deleted after the load.
 /// </param>
-/// <param name="guard">Rejects records if the disk is nearly full. Null to disable it.</param>
+/// <param name="guard">Rejects records if the disk is nearly full. Null to skip this check.</param>
 /// <param name="fileBytes">Size in bytes at which the next file begins.</param>
 internal sealed class TableLoad(
     RocksDatabase database,
@@ -22,8 +22,8 @@ internal sealed class TableLoad(
 ) : IDisposable
 {
     /// <summary>
-    /// Default size of a table file in bytes. Larger files are slower to write, because RocksDB checks the
-    /// whole file for pages in the operating system's cache after each megabyte that it writes.
+    /// Default size of a table file in bytes. Larger files are slower to write. After each megabyte,
+    /// RocksDB scans the whole file for pages that the operating system has cached.
     /// </summary>
     public const long FileBytes = 32 * 1024 * 1024;
 

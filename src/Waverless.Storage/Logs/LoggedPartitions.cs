@@ -24,7 +24,9 @@ internal sealed class LoggedPartitions(
     // For each partition whose last load failed, the newest revision that this node has seen.
     private readonly ConcurrentDictionary<PartitionId, ulong> _seen = new();
 
-    /// <summary>Returns a partition. Creates it in the log if it does not exist.</summary>
+    /// <summary>
+    /// Returns a partition. If the partition does not exist, creates it in the shared log.
+    /// </summary>
     /// <exception cref="StorageException">
     /// The database cannot be reached, another node owns the partition, or the disk has failed.
     /// </exception>
@@ -110,7 +112,7 @@ internal sealed class LoggedPartitions(
     {
         try
         {
-            // Without this, the task could complete before it is added to the dictionary.
+            // Yield, so that this task cannot complete before OpenAsync has added it to _opening.
             await Task.Yield();
             return directory.Find(id) ?? await CreateOnceAsync(id);
         }

@@ -113,8 +113,8 @@ internal sealed class WasmEngine
 
         if (OperatingSystem.IsMacOS())
         {
-            // .NET handles memory faults with UNIX signals. With Mach ports, Wasmtime would receive
-            // the faults of its threads first and end the process.
+            // .NET handles memory faults with UNIX signals. With Mach ports, Wasmtime would intercept
+            // the faults of .NET threads and end the process.
             ConfigNative.SetMacosMachPorts(config, NativeBool.False);
         }
 

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Waverless.Wasm.Native;
 
-/// <summary>Imports of <c>wasm.h</c> for the types of imports, exports and functions.</summary>
+/// <summary>
+/// Native functions from <c>wasm.h</c> that handle import, export and function types.
+/// </summary>
 /// <remarks>
 /// <c>wasm_valtype_kind</c> is missing on purpose, because it aborts the process for v128 and for
 /// most references. Value types are compared instead.

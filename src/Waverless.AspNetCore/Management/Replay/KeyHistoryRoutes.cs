@@ -75,14 +75,14 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Writes the value that a key had at the revision or time in the query parameter <c>asOf</c>. If
-    /// the parameter is missing, writes the current value.
+    /// Responds with the value that a key had at the revision or time in the query parameter
+    /// <c>asOf</c>. If the parameter is missing, responds with the current value.
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="place">The key.</param>
     /// <param name="answerNow">
-    /// Writes the current value. Called if the change log does not hold the value but the key has
-    /// not changed since.
+    /// Responds with the current value. Called if the requested value is not in the change log but is
+    /// still the key's current value.
     /// </param>
     public async Task AnswerValueAsync(
         HttpContext context,
@@ -133,7 +133,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             && now.Number == past.Number
         )
         {
-            // The change log does not hold the value, but the key has not changed since.
+            // The requested value is not in the change log, but it is still the key's current value.
             await answerNow(now);
             return;
         }

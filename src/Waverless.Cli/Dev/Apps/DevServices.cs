@@ -20,8 +20,8 @@ internal sealed class DevServices(
 ) : IDisposable
 {
     /// <summary>
-    /// Limits uploads. A node accepts four uploads at the same time, and one is left for other
-    /// callers.
+    /// Limits parallel uploads to three. A node accepts four at a time, which leaves room for one
+    /// upload from another client.
     /// </summary>
     private readonly SemaphoreSlim _upload = new(3);
 

@@ -23,7 +23,10 @@ internal sealed class NotesNodes : IAsyncDisposable
     /// <summary>A client for each node. It ignores the host and the port of a request.</summary>
     public IReadOnlyList<HttpMessageInvoker> Clients => _clients;
 
-    /// <summary>Usage of all nodes together. Null if the platform does not provide it.</summary>
+    /// <summary>
+    /// Reads the total processor time and memory of all nodes. Null if the operating system does not
+    /// provide these values.
+    /// </summary>
     public IUsageSource? Usage =>
         ProcessUsage.IsSupported
             ? new ProcessUsage([.. _nodes.Select(node => node.ProcessId)])

@@ -97,8 +97,7 @@ internal sealed class DeployedApp
     public int Active => Math.Max(0, Volatile.Read(ref _references) - 1);
 
     /// <summary>
-    /// Number of invocations that have passed an admission gate, and number of invocations that are
-    /// waiting at one.
+    /// Numbers of the app's invocations that hold a concurrency slot and that are waiting for a slot.
     /// </summary>
     public (int Active, int Waiting) Admitted
     {

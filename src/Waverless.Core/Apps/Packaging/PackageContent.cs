@@ -93,7 +93,8 @@ internal sealed class PackageContent(string app, PackageLimits limits)
             _folders.Add(trimmed);
         }
 
-        // A folder may be listed more than once, or only implied by the files in it.
+        // A folder may be listed more than once, so it conflicts only with a file of the same path. A
+        // file conflicts with any other file or folder of the same path.
         var taken = isFolder
             ? _paths.Contains(trimmed)
             : !_paths.Add(trimmed) || _folders.Contains(trimmed);

@@ -1,8 +1,8 @@
 namespace Waverless.Apps.Packaging;
 
 /// <summary>
-/// Finds the app's files within a zip. File managers, GitHub and other tools put all files into a
-/// top-level folder or add files that do not belong to the app.
+/// Finds the app's files within a zip. Zips from file managers, GitHub and other tools can have an
+/// extra top-level folder, or contain files that do not belong to the app.
 /// </summary>
 internal sealed class PackageLayout
 {

@@ -56,7 +56,7 @@ internal sealed class KvsReader(ManifestContext context, string function)
 
     private void ReadPattern(YamlEntry entry)
     {
-        // An invalid pattern is replaced, so that the indices of later patterns stay correct.
+        // Use a dummy pattern in place of an invalid one, so that later patterns keep their indices.
         var pattern = context.Pattern(entry.Key, foreign: true) ?? Placeholder;
         var (operations, placeholder) = (entry.Value, (int?)null);
         if (entry.Value is YamlMapping)

@@ -3,12 +3,11 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>An event that has no attempts left, or that is parked with its ordering key.</summary>
+/// <summary>A failed event that has no attempts left or is parked.</summary>
 /// <param name="Id">Identifies the dead letter on its node.</param>
 /// <param name="Record">The event with its payload and error history.</param>
 /// <param name="IsParked">
-/// Whether the event is parked. It then holds its ordering key, and later events with this key
-/// wait.
+/// Whether the event is parked. A parked event blocks later events with the same ordering key.
 /// </param>
 public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsParked)
 {
@@ -18,7 +17,9 @@ public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsPark
     /// <summary>Identity of the event, which does not change when the event is replayed.</summary>
     public EventId Event => Record.Source ?? new EventId(Id.Partition, Id.Revision, Id.Ordinal);
 
-    /// <summary>Key of a key event, or the ordering key. Null if the event has neither.</summary>
+    /// <summary>
+    /// The key that triggered the event, or else the event's ordering key. Null if there is neither.
+    /// </summary>
     public KvKey? Key =>
         Record switch
         {

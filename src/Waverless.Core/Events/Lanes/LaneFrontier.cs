@@ -90,7 +90,7 @@ internal sealed class LaneFrontier
     /// <summary>Ends a read after all positions of its page have been added.</summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // Add the page's last position, which is still missing if that record was unreadable.
+        // If the last record of the page was unreadable, its position has not been added yet.
         if (last != default)
         {
             TryAdvanceByRead(last);

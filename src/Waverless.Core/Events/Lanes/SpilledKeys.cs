@@ -22,7 +22,7 @@ internal sealed class SpilledKeys
 
     public bool Contains(in KvKey key) => _from.ContainsKey(key);
 
-    /// <summary>Records that an event of a key stays on disk.</summary>
+    /// <summary>Records that an event with the given ordering key was left on disk.</summary>
     public void Add(in KvKey key, in EventPosition position)
     {
         if (!_from.TryGetValue(key, out var from))
@@ -75,7 +75,8 @@ internal sealed class SpilledKeys
     }
 
     /// <summary>
-    /// Finds the lowest skipped position of a priority. Returns false if there is none.
+    /// Finds the position of the first event with the given priority that was left on disk. Returns
+    /// false if there is no such event.
     /// </summary>
     public bool TryFindLowest(byte priority, [NotNullWhen(true)] out EventPosition? lowest)
     {

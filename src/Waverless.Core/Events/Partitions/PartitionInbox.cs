@@ -79,8 +79,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Records the revision number of the first commit with events in this process. Calls for the
-    /// same partition never overlap.
+    /// Reports a commit that contains events. Only the first call has an effect: it sets
+    /// <see cref="FirstLiveRevision"/>. Calls for the same partition never overlap.
     /// </summary>
     public void Live(ulong revision)
     {
@@ -88,7 +88,8 @@ internal sealed class PartitionInbox : IDisposable
         {
             lock (_countLock)
             {
-                // A lane may already have read and counted an event of this commit from disk.
+                // A lane may already have read an event of this commit from disk and counted it in
+                // the backlog.
                 Volatile.Write(ref _firstLiveRevision, Math.Max(revision, _lastRecovered + 1));
             }
         }
@@ -180,9 +181,9 @@ internal sealed class PartitionInbox : IDisposable
         {
             try
             {
-                // Another commit may have taken the completions in the meantime. The loop must still
-                // recheck the count, because completions added during this flush do not start another
-                // flush.
+                // Another commit may already have taken the completions. The loop must still check
+                // Completions.Count again, because completions that are added during this flush do
+                // not start another flush.
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {
@@ -196,8 +197,8 @@ internal sealed class PartitionInbox : IDisposable
             }
             finally
             {
-                // This is a full memory barrier: the loop must read the count after this write is
-                // visible to other threads.
+                // Interlocked.Exchange is a full memory barrier. Other threads must see _flushing
+                // reset before the loop reads Completions.Count again.
                 Interlocked.Exchange(ref _flushing, 0);
             }
         }
@@ -221,9 +222,9 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Starts to commit the waiting completions. If a separate commit is expensive, they first wait
-    /// a short time for another commit that can include them. They never wait for the next event to
-    /// end.
+    /// Starts to commit the pending event completions. If a separate commit is expensive, the
+    /// completions are delayed briefly so that another commit can include them. The delay does not
+    /// depend on when the next event ends.
     /// </summary>
     public void StartFlush()
     {
@@ -284,16 +285,16 @@ internal sealed class PartitionInbox : IDisposable
 
     private void DelayOver()
     {
-        // The exchange is a full memory barrier. It ensures that the count below includes the
-        // completions of callers that found the timer still running.
+        // Interlocked.Exchange is a full memory barrier. If another thread added a completion and saw
+        // _isArmed still set, Completions.Count below includes that completion.
         Interlocked.Exchange(ref _isArmed, 0);
         if (Completions.Count == 0)
         {
             return;
         }
 
-        // The completions for which the timer was started may already be committed. Newer ones can
-        // wait for the rest of their delay.
+        // Another commit may have taken the completions that started the timer. If the pending
+        // completions are newer, wait until their own delay has passed.
         var rest = _parts.CompletionDelay - Completions.Age;
         if (rest > TimeSpan.Zero)
         {

@@ -78,7 +78,7 @@ internal sealed partial class FunctionInvoker(
     }
 
     /// <summary>
-    /// Runs a call on another node. If the router does not forward the call, it runs on this node.
+    /// Runs a call on another node, or on this node if the router does not forward the call.
     /// </summary>
     private async ValueTask<InvocationResult> ForwardAsync(
         ICallRouter router,

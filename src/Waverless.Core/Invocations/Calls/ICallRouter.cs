@@ -11,7 +11,8 @@ internal interface ICallRouter
     CallPlace PlaceOf(DeployedFunction function, in CallRoute route);
 
     /// <summary>
-    /// Runs a call on another node. Tries several nodes if that is safe.
+    /// Runs a call on another node. If an attempt fails and the call can be repeated safely, tries
+    /// further nodes.
     /// </summary>
     /// <param name="place">Node to try first, or the reason why there is none.</param>
     /// <param name="function">Function that is called.</param>

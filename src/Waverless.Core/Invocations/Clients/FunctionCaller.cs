@@ -8,8 +8,8 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Calls functions for classes with <c>[FunctionClient]</c>. In the service scope of a function, the
-/// function itself is the caller.
+/// Makes the function calls of classes marked with <c>[FunctionClient]</c>. An instance that is
+/// resolved from a function's service scope makes the calls on behalf of that function.
 /// </summary>
 /// <param name="invoker">Calls functions from host code.</param>
 public sealed class FunctionCaller(IFunctionInvoker invoker)

@@ -80,9 +80,9 @@ public sealed partial class Commit
     /// </summary>
     /// <param name="allowed">Maximum number of timers and of delayed messages.</param>
     /// <param name="isReserve">
-    /// Whether the limit includes the reserve for triggered functions. If so, a commit that exceeds
-    /// the limit is rejected with <see cref="CommitRejection.StorageFull"/>, otherwise with
-    /// <see cref="CommitRejection.Overloaded"/>.
+    /// Whether the limit includes the extra capacity that is reserved for triggered functions. A
+    /// commit that exceeds the limit is rejected with <see cref="CommitRejection.StorageFull"/> if
+    /// true, and with <see cref="CommitRejection.Overloaded"/> if false.
     /// </param>
     internal void DeferredMax(DeferredCounts allowed, bool isReserve)
     {

@@ -90,8 +90,8 @@ public sealed partial class Commit
 
     /// <summary>
     /// Accepts an event from another partition's outbox. Accepting the same event again has no
-    /// effect. The store records at least the latest 1,024 events of each source partition. Older
-    /// events count as already accepted.
+    /// effect. To detect duplicates, the store tracks at least the last 1,024 events that it accepted
+    /// from each source partition. Events older than the tracked ones are treated as duplicates.
     /// </summary>
     public void Accept(
         PartitionId source,

@@ -35,8 +35,8 @@ internal readonly record struct CommitOrigin(
     public bool IsRoot => Function is null;
 
     /// <summary>
-    /// Whether the commit belongs to a transaction. Its conditions then come from reads and rarely
-    /// fail.
+    /// Whether the commit belongs to a transaction. The conditions of such a commit check that the
+    /// data read by the transaction is unchanged, and they rarely fail.
     /// </summary>
     public bool IsTransaction { get; init; }
 

@@ -108,8 +108,8 @@ public enum CommitTag : byte
     Cursor = 52,
 
     /// <summary>
-    /// Erases past values of <c>Key</c> and its index entries from the change log. Applies to the
-    /// commits after revision <c>Number</c>, up to revision <c>Position.Revision</c>.
+    /// Erases the past values of <c>Key</c> and of its index entries from the change log. Applies to
+    /// commits whose revision is greater than <c>Number</c> and at most <c>Position.Revision</c>.
     /// </summary>
     Forget = 53,
 }

@@ -3,9 +3,9 @@ using System.ComponentModel;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Idempotency record of an event. The record is stored in the system area. Until it expires,
-/// further events with the same key are not stored. Its value consists of the fingerprint, the
-/// revision (8 bytes) and the ordinal (4 bytes) of the stored event, little-endian.
+/// Idempotency record of an event, stored in the system area. Until the record expires, further
+/// events with the same key are not stored. The record's value is the fingerprint, followed by the
+/// stored event's revision (8 bytes) and ordinal (4 bytes), both little-endian.
 /// </summary>
 /// <param name="Key">Key in the system area of the partition in which the function runs.</param>
 /// <param name="LifetimeMs">

@@ -31,8 +31,8 @@ public enum StorageError
     Compacted,
 
     /// <summary>
-    /// The revision or token belongs to another incarnation or partition. This is an error in the
-    /// caller's request.
+    /// The revision or token belongs to another partition, or to another incarnation of the store
+    /// (for example, from before a backup was restored). This is an error in the caller's request.
     /// </summary>
     ForeignRevision,
 

@@ -15,8 +15,8 @@ internal interface ITransactionScope
     void Open(FunctionContext context);
 
     /// <summary>
-    /// Opens the connection to the database in advance, so that the function does not block its
-    /// thread when it requests the transaction.
+    /// Opens the database connection in advance, so that requesting the transaction does not block
+    /// the function's thread.
     /// </summary>
     ValueTask ConnectAsync(CancellationToken ct);
 

@@ -17,7 +17,9 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     /// </summary>
     public const int EdgesMax = 16;
 
-    /// <summary>Number of measures of a function, without <see cref="Measure.Edge"/>.</summary>
+    /// <summary>
+    /// Number of <see cref="Measure"/> values, not counting <see cref="Measure.Edge"/>.
+    /// </summary>
     public const int Measures = (int)Measure.Edge;
 
     private readonly Series[] _series = NewSeries();
@@ -66,8 +68,8 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
         Edge(target, targetApp)?.Delay.Record(afterMicros);
 
     /// <summary>
-    /// Returns the statistics on how this function triggers another function, and creates them if
-    /// needed. Null if <see cref="EdgesMax"/> other functions are already tracked.
+    /// Gets or creates the statistics for runs of <paramref name="target"/> that this function
+    /// triggers. Returns null if <see cref="EdgesMax"/> other targets are already tracked.
     /// </summary>
     public Edge? Edge(ulong target, ulong targetApp)
     {

@@ -54,7 +54,10 @@ internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.CachedFrom)
         }
     }
 
-    /// <summary>Keeps a workflow if its history is long. Removes the oldest ones to make room.</summary>
+    /// <summary>
+    /// Adds a workflow to the cache if its history is long enough. Evicts the oldest entries if the
+    /// cache is full.
+    /// </summary>
     public void Put(string id, LoadedWorkflow workflow)
     {
         if (workflow.Run.History.Count < cachedFrom)

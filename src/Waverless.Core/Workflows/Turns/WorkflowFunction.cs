@@ -16,7 +16,7 @@ namespace Waverless.Workflows;
 /// </summary>
 internal static class WorkflowFunction
 {
-    /// <summary>Creates the function of a workflow with a result.</summary>
+    /// <summary>Creates the function for a workflow that returns a result.</summary>
     /// <exception cref="ArgumentException">The address or the configuration is not valid.</exception>
     public static FunctionRegistration Create<TIn, TOut>(
         string address,
@@ -47,7 +47,7 @@ internal static class WorkflowFunction
         );
     }
 
-    /// <summary>Creates the function of a workflow without a result.</summary>
+    /// <summary>Creates the function for a workflow that returns no result.</summary>
     /// <exception cref="ArgumentException">The address or the configuration is not valid.</exception>
     public static FunctionRegistration Create<TIn>(
         string address,
@@ -141,7 +141,7 @@ internal static class WorkflowFunction
         };
     }
 
-    /// <summary>Returns a new id of a workflow that is stored in the given partition.</summary>
+    /// <summary>Generates a workflow id that maps to the given partition.</summary>
     private static string NewIdIn(PartitionId home, IWorkflowHost host)
     {
         var layout = host.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions;
@@ -160,8 +160,8 @@ internal static class WorkflowFunction
     }
 
     /// <summary>
-    /// Reads the input of a workflow or the data of an event. Text that is not JSON, such as the key that
-    /// started the workflow, is accepted for strings.
+    /// Deserializes the input of a workflow or the data of an event. If <typeparamref name="T"/> is
+    /// <c>string</c>, the payload can also be plain text, such as the key that started the workflow.
     /// </summary>
     public static T Read<T>(ReadOnlyMemory<byte> payload, JsonTypeInfo<T> type) =>
         payload.IsEmpty ? default!

@@ -6,8 +6,8 @@ using Waverless.Views;
 namespace Waverless.Hosting.Views;
 
 /// <summary>
-/// Reads and changes this node's dead letters for nodes of the previous version, which request them
-/// as views. A cluster contains such nodes while it is updated one node at a time.
+/// Lets nodes that run the previous Waverless version read and change this node's dead letters
+/// through view requests. A cluster contains such nodes during a rolling update.
 /// </summary>
 /// <param name="node">Node that has the dead letters.</param>
 /// <param name="name">One of <see cref="Names"/>.</param>

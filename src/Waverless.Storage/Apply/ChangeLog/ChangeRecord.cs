@@ -6,11 +6,11 @@ using Waverless.Kv;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Builds the change log record of one commit: 8 bytes store time, then the changes in order. Each
-/// change consists of a kind, a length-prefixed key and, if it has at most
-/// <see cref="ValueBytesMax"/> bytes, the value. The writer, if known, is encoded like a key. Every
-/// commit adds a record, even without changes, because the newest revision is recovered from the
-/// last record. Not thread-safe.
+/// Builds the change log record of one commit: the store time (8 bytes), then the changes in order.
+/// Each change consists of a kind, a length-prefixed key and the value. Values longer than
+/// <see cref="ValueBytesMax"/> bytes are omitted. The writer, if known, is encoded like a key. Every
+/// commit adds a record, even without changes, because the newest revision is recovered from the last
+/// record. Not thread-safe.
 /// </summary>
 internal sealed class ChangeRecord
 {
@@ -59,7 +59,7 @@ internal sealed class ChangeRecord
         AppendBytes(value);
     }
 
-    /// <summary>Adds a change that set a key's value, which the log does not contain.</summary>
+    /// <summary>Adds a write of a key without storing the value in the change log.</summary>
     public void SetWithoutValue(ReadOnlySpan<byte> key) => Append(SetByReference, key, 0);
 
     /// <summary>Adds the deletion of a key.</summary>
