@@ -28,7 +28,7 @@ internal sealed class DashboardAsset
             ".css" => "text/css; charset=utf-8",
             ".svg" => "image/svg+xml",
             var other => throw new InvalidOperationException(
-                $"The dashboard file '{name}' has no content type. Add one for '{other}' here."
+                $"The dashboard file '{name}' has no content type. Map '{other}' in DashboardAsset."
             ),
         };
 }

@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Moves;
 [ExcludeFromCodeCoverage]
 internal static partial class Log
 {
-    [LoggerMessage(1540, LogLevel.Warning, "The cluster's map cannot be reached: {Reason}")]
+    [LoggerMessage(1540, LogLevel.Warning, "The partition map is unavailable: {Reason}")]
     public static partial void MapUnreachable(ILogger logger, string reason);
 
     [LoggerMessage(1541, LogLevel.Warning, "Opening or deleting partitions failed: {Reason}")]
@@ -49,7 +49,7 @@ internal static partial class Log
     [LoggerMessage(
         1547,
         LogLevel.Warning,
-        "The cluster's metadata had lost its map. This node has restored it as epoch {Epoch}."
+        "The cluster's metadata had lost the partition map. This node restored the map as epoch {Epoch}."
     )]
     public static partial void MapPutBack(ILogger logger, ulong epoch);
 

@@ -164,7 +164,7 @@ public sealed class FunctionResponse
 
         if (!HeaderRules.IsName(name))
         {
-            throw new ArgumentException($"'{name}' is not the name of a header.", nameof(name));
+            throw new ArgumentException($"'{name}' is not a valid header name.", nameof(name));
         }
 
         CheckText(value);

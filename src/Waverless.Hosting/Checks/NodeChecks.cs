@@ -74,7 +74,7 @@ internal sealed class NodeChecks(
             )
             {
                 Means = "This data is neither served nor deleted.",
-                Fix = "Restore a backup of the owner, or keep a copy of this node's data folder.",
+                Fix = "Restore the owning node from a backup, or back up this node's data folder.",
             };
         }
 

@@ -166,7 +166,7 @@ internal sealed class PackageFolder(
 
         if (CurrentVersion.TryParse(json) is not { } current)
         {
-            Report(app, $"'{file}' does not name a version");
+            Report(app, $"'{file}' does not specify a valid app version");
             return null;
         }
 

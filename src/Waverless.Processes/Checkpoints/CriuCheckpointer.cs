@@ -149,7 +149,7 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     private static async Task<string?> TryAsync() =>
         !OperatingSystem.IsLinux() ? "CRIU requires Linux."
         : _criu is null ? "CRIU is not installed."
-        : _unshare is null ? "'unshare' of util-linux is not installed."
+        : _unshare is null ? "The program 'unshare' (package util-linux) is not installed."
         : await CriuProbe.RunAsync(new CriuCheckpointer(NullLogger.Instance), _criu);
 }
 

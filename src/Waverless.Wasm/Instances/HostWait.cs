@@ -7,7 +7,7 @@ namespace Waverless.Wasm.Instances;
 /// </summary>
 internal static class HostWait
 {
-    [SuppressMessage("Usage", "VSTHRD002", Justification = "The call has completed by then.")]
+    [SuppressMessage("Usage", "VSTHRD002", Justification = "Reads only a completed call's result.")]
     internal static T For<T>(GuestContext guest, ValueTask<T> call) =>
         call.IsCompletedSuccessfully ? call.Result : guest.Host.Wait(call);
 }

@@ -156,7 +156,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         {
             await RefuseAsync(
                 context,
-                "Expected 'revision' with the revision of the change to undo."
+                "The query parameter 'revision' must be the revision of the change to undo."
             );
             return;
         }

@@ -185,7 +185,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         throw Refuse(
             PackageProblem.WrongApp,
             name,
-            $"The manifest is for {found}; expected '{App}', or its functions under 'fns'."
+            $"The manifest is for {found}; expected the app '{App}' or a top-level 'fns' key."
         );
     }
 

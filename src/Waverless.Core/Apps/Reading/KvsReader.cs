@@ -93,7 +93,7 @@ internal sealed class KvsReader(ManifestContext context, string function)
 
         if (pattern.App is not null)
         {
-            const string Why = "Only the app that owns a key can determine its partition";
+            const string Why = "Only the app that owns a key can determine the key's partition";
             context.Errors.Add(entry.Key, Why);
             return null;
         }

@@ -30,7 +30,7 @@ internal static class WorkflowMessage
         ArgumentNullException.ThrowIfNull(id);
         if (WorkflowLimits.RefuseId(id) is { } why)
         {
-            throw new ArgumentException($"The id '{id}' of the workflow {why}.", nameof(id));
+            throw new ArgumentException($"The workflow id '{id}' {why}.", nameof(id));
         }
 
         var options = new MessageOptions { OrderingKey = id, Delay = delay };
@@ -43,7 +43,7 @@ internal static class WorkflowMessage
     {
         ArgumentNullException.ThrowIfNull(name);
         return WorkflowLimits.RefuseName(name) is { } why
-            ? throw new ArgumentException($"The name '{name}' of the event {why}.", nameof(name))
+            ? throw new ArgumentException($"The event name '{name}' {why}.", nameof(name))
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 

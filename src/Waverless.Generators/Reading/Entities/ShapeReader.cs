@@ -24,7 +24,7 @@ internal sealed class ShapeReader(INamedTypeSymbol type, List<IPropertySymbol> p
             .FirstOrDefault();
         if (constructor is null)
         {
-            why = "no constructor has a property for each parameter" + Hint;
+            why = "the type has no constructor whose parameters all match properties" + Hint;
             return null;
         }
 
