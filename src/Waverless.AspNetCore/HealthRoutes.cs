@@ -34,11 +34,11 @@ internal static class HealthRoutes
             .AllowAnonymous();
 
     /// <summary>
-    /// Maps <c>/health</c> so that it has a lower priority than the host's own routes, but a higher
-    /// priority than the host's fallback routes. The route pattern is a constrained parameter, so the
-    /// host's literal routes take precedence. The route also has a high <c>Order</c>, so the host's
-    /// routes with parameters take precedence too. With <see cref="WaverlessHttpOptions.OwnsRoot"/>,
-    /// <c>Order</c> is 0, because <c>/{app}</c> would otherwise handle this path.
+    /// Maps <c>/health</c> with a lower priority than the host's own routes, but a higher priority
+    /// than the host's fallback routes. A constrained route parameter lets the host's literal routes
+    /// take precedence. A high <c>Order</c> does the same for the host's routes with parameters. If
+    /// <see cref="WaverlessHttpOptions.OwnsRoot"/> is set, <c>Order</c> is 0, because the route
+    /// <c>/{app}</c> would otherwise handle <c>/health</c>.
     /// </summary>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

@@ -1,15 +1,16 @@
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Marks the folders of running processes whose data is in a database, so that the folders that
-/// killed processes have left can be deleted.
+/// Cleans up the local folders of nodes that store their data in a database. A running process marks
+/// its folder as in use. If the process is killed, another process can detect and delete the
+/// abandoned folder.
 /// </summary>
 internal static class DisposableFolder
 {
     private const string Names = "waverless-*";
     private const string ClaimFile = "IN-USE";
 
-    /// <summary>Marks a folder as used until the result is disposed.</summary>
+    /// <summary>Marks a folder as in use until the returned stream is disposed.</summary>
     public static FileStream Claim(string folder) =>
         new(
             Path.Combine(folder, ClaimFile),

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Waverless.Cli.Commands;
 
 /// <summary>
-/// Limits the time for a response. A suspended process, for example, accepts connections but never
-/// answers.
+/// Limits how long a command waits for a response. The limit is needed because a suspended server
+/// process accepts connections but never responds.
 /// </summary>
 internal static class ResponseTimeout
 {

@@ -1,8 +1,6 @@
 namespace Waverless.Cli.Dev;
 
-/// <summary>
-/// Converts the address of a local node to the address that its server listens on.
-/// </summary>
+/// <summary>Determines the listen address of a local node's web server.</summary>
 internal static class ListenUrl
 {
     /// <summary>Returns the address to listen on for a URL from the command line.</summary>

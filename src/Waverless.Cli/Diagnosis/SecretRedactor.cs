@@ -7,7 +7,8 @@ namespace Waverless.Cli.Diagnosis;
 
 /// <summary>
 /// Removes values that look like secrets from JSON, because logs and error messages may contain
-/// some. The search uses decoded strings, since nodes write quotation marks as <c>\u0022</c>.
+/// secrets. JSON strings are unescaped before they are searched, because nodes write quotation marks
+/// as <c>\u0022</c>.
 /// </summary>
 /// <param name="key">API key of the caller, which is removed too. Null if there is none.</param>
 internal sealed partial class SecretRedactor(string? key)

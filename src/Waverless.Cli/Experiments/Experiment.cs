@@ -17,7 +17,8 @@ internal sealed record Experiment(string Workload, string Load, string Target, s
     public byte[]? Body { get; init; }
 
     /// <summary>
-    /// Number of calls per second. Null to use callers that wait for each response.
+    /// Fixed number of calls per second. If null, each caller sends its next call as soon as its
+    /// previous call has returned.
     /// </summary>
     public double? PerSecond { get; init; }
 

@@ -20,8 +20,8 @@ internal static class VisibleText
     public static string Lines(string text) => Escape(text, isOneLine: false);
 
     /// <summary>
-    /// Returns JSON with escaped control characters. The content stays the same, because such
-    /// characters occur only in strings.
+    /// Escapes the control characters in JSON, except line breaks and tabs. The result represents the
+    /// same data, because the escaped characters can occur only inside JSON strings.
     /// </summary>
     public static string Json(string json) => Escape(json, isOneLine: false);
 

@@ -17,7 +17,7 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
     /// <param name="node">The node that the update is about.</param>
     /// <param name="news">The update.</param>
     /// <param name="skip">
-    /// The number of sends to omit, so that the update is sent fewer times.
+    /// Initial send count of the update. A higher value causes the update to be sent fewer times.
     /// </param>
     public void Add(NodeId node, T news, int skip = 0)
     {

@@ -8,7 +8,8 @@ namespace Waverless.Cluster.Membership;
 internal sealed class ProbeOrder(MemberTable table, Random random)
 {
     /// <summary>
-    /// Number of successors on the hash ring that a node probes more often than other nodes.
+    /// Number of this node's successors on the hash ring that are probed more often than the rest of
+    /// the cluster.
     /// </summary>
     private const int Watched = 2;
 
@@ -17,7 +18,9 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
     private int _next;
     private int _turn;
 
-    /// <summary>Adds a new node to the current round.</summary>
+    /// <summary>
+    /// Inserts a new node at a random position among the nodes that are still to be probed.
+    /// </summary>
     public void Add(NodeId node) => _round.Insert(random.Next(_next, _round.Count + 1), node);
 
     /// <summary>Queues a node to be probed ahead of the regular order.</summary>

@@ -21,10 +21,10 @@ internal static class MoveKeys
     public static string MemberOf(NodeId node) => MemberPrefix + node;
 
     /// <summary>
-    /// Returns the key of a node's registration. A shard move to or from the node succeeds only if this
-    /// key has not changed during the move. The node writes the key when it starts to watch the
-    /// placement map, and before it deletes partitions that an unfinished move could still assign to
-    /// the node.
+    /// Returns the key of a node's registration. A node writes its registration when it starts to
+    /// watch the placement map. Writing the registration also makes all unfinished shard moves to or
+    /// from the node fail. The node therefore writes the registration again before it deletes
+    /// partitions that are part of an unfinished move.
     /// </summary>
     public static string GreetingOf(NodeId node) => "greeting/" + node;
 }

@@ -63,7 +63,7 @@ internal sealed record MoveParts
     public Action<MoveStep> Passed { get; init; } = static _ => { };
 
     /// <summary>
-    /// Whether the node can send and receive shards. A node that does not serve its data cannot.
+    /// Whether the node can send and receive shards. False while the node does not serve its data.
     /// </summary>
     public bool IsReady =>
         Ready.IsCompletedSuccessfully && Follower.IsSynced && Homes.Withheld is null;

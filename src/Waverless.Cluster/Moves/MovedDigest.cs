@@ -8,7 +8,8 @@ using Waverless.Cluster.Messages.Wire;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Counts and checksums that both sides of a move compute to verify that all data has arrived.
+/// The record count and checksum of the data in a shard move. The sender and the receiver both
+/// compute these values to verify that all data has arrived.
 /// </summary>
 internal sealed class MovedDigest
 {

@@ -321,8 +321,8 @@ internal sealed class RoutedEngine(
         );
 
     /// <summary>
-    /// Repeats a commit that the local engine could not complete, because the partition has moved
-    /// or was lost.
+    /// Waits for a local commit. If <see cref="MustRepeat"/> returns true for the result, sends the
+    /// commit again to the partition's current owner.
     /// </summary>
     private async ValueTask<CommitResult> FollowAsync(
         PartitionId p,
@@ -361,9 +361,9 @@ internal sealed class RoutedEngine(
                     ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.WhyClosed(p));
             }
 
-            // If the partition has a new owner, the events that this commit completes run again
-            // there. Do not forward this commit: the new owner would accept both this commit and the
-            // commit of the repeated run.
+            // This commit completes events. If the partition has moved, its new owner runs these
+            // events again. Do not forward the commit, because the writes of both runs would then
+            // take effect.
             if (commit.Ownership is { } ownership && (ownership.IsOver || !homes.IsLocal(p)))
             {
                 return doubt

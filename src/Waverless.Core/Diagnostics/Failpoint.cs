@@ -51,7 +51,7 @@ internal enum Failpoint
     CompletionsWritten,
 
     /// <summary>
-    /// The retry of a failed event was scheduled, but its due time was not written.
+    /// The node has decided to retry a failed event, but has not written the retry to the store.
     /// </summary>
     RetryDecided,
 
@@ -147,7 +147,8 @@ internal enum Failpoint
     JoinCertificateKept,
 
     /// <summary>
-    /// A joining node has stored the result of joining, but has not connected to any node.
+    /// A joining node has stored its certificate and the list of other nodes, but has not connected
+    /// to any of these nodes.
     /// </summary>
     JoinNodesKept,
 

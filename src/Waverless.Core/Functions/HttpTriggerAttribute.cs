@@ -14,9 +14,9 @@ public sealed class HttpTriggerAttribute : Attribute
 
     /// <summary>Starts the function for HTTP requests with a route.</summary>
     /// <param name="route">
-    /// Route template of ASP.NET Core, such as <c>employees/{id:int}/claims</c>. In the app
-    /// <c>hr</c>, this is the path <c>/hr/employees/7/claims</c>. A route that begins with a slash
-    /// does not contain the name of the app. An empty route is the path <c>/hr</c>.
+    /// ASP.NET Core route template, relative to the app's path. In the app <c>hr</c>, the template
+    /// <c>employees/{id:int}/claims</c> matches <c>/hr/employees/7/claims</c>, and an empty template
+    /// matches <c>/hr</c>. A template that begins with a slash is not prefixed with the app's name.
     /// </param>
     /// <param name="verbs">HTTP methods. Default: GET and POST.</param>
     public HttpTriggerAttribute(string route, params HttpVerb[] verbs)

@@ -3,7 +3,7 @@ namespace Waverless.History;
 /// <summary>Limits of the invocation history.</summary>
 internal static class HistoryLimits
 {
-    /// <summary>Maximum number of bytes stored of an input or output: 4 KiB.</summary>
+    /// <summary>Maximum number of bytes that are stored for an input or output: 4 KiB.</summary>
     public const int PayloadBytesMax = 4 * 1024;
 
     /// <summary>Maximum number of characters that are stored for an error, path or log line.</summary>

@@ -37,8 +37,8 @@ public sealed partial class FunctionContext
     internal RequestValues? Values => _values ??= RequestInput.ValuesOf(_call);
 
     /// <summary>
-    /// Throws if the function may not read a key. Returns the app of the key, and the key without the
-    /// name of the app.
+    /// Checks that the function may read a key. Returns the app that owns the key, and the key
+    /// without its <c>@app/</c> prefix.
     /// </summary>
     /// <exception cref="InvocationRefusedException">The function may not read the key.</exception>
     internal (string App, KvKey Key) DemandRead(KvKey key)

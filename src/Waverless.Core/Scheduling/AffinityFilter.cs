@@ -43,8 +43,8 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             allowed = Chosen(allowed, most);
         }
 
-        // Suspected nodes are excluded only if other nodes remain, because a slow node may be the only node
-        // that matches the affinity.
+        // Exclude suspected nodes only if other nodes remain. A suspected node may just be slow, and
+        // it may be the only node that matches the affinity.
         var heard = allowed.RemoveAll(node => node.IsSuspected);
         allowed = heard.IsEmpty ? allowed : heard;
         return allowed.IsEmpty

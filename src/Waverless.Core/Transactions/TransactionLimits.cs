@@ -33,7 +33,8 @@ internal static class TransactionLimits
     public const int AnswerBytesMax = 64 * 1024;
 
     /// <summary>
-    /// Number of hours after which a recorded result expires if its event never completes.
+    /// Number of hours after which a call's recorded result expires if the calling function's event
+    /// never completes.
     /// </summary>
     public const int AnswerHours = 24;
 }

@@ -8,6 +8,8 @@ namespace Waverless.Hosting.Logs;
 /// </summary>
 internal interface ILogTarget : ILoggerProvider
 {
-    /// <summary>Number of entries that the current thread has passed to the provider.</summary>
+    /// <summary>
+    /// Number of log entries that this provider has received from the current thread.
+    /// </summary>
     long LinesOfThread { get; }
 }

@@ -15,13 +15,14 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     public const int LinesMax = 2_048;
 
     /// <summary>
-    /// Maximum number of characters of a message or an exception. Longer texts are truncated.
+    /// Maximum number of characters stored for a message or an exception. The rest is truncated.
     /// </summary>
     public const int TextCharsMax = 4_096;
 
     /// <summary>
-    /// Log category with two entries per HTTP request, which the ring ignores. If any provider
-    /// enabled this category, the web server would also create an activity for each request.
+    /// Log category that this provider ignores. The web server logs two entries per HTTP request in
+    /// this category. If any provider enables the category, the server also creates an activity for
+    /// each request.
     /// </summary>
     private const string Requests = "Microsoft.AspNetCore.Hosting.Diagnostics";
 

@@ -46,8 +46,8 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // The app works without the file, but the next start does not detect a changed
-                // setting.
+                // The app works without the file. However, after a restart the node cannot detect
+                // that the app's partition settings have changed.
                 Log.PackageFileFailed(logger, e, _file);
             }
         }

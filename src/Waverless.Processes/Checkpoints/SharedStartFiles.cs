@@ -16,7 +16,9 @@ namespace Waverless.Processes.Checkpoints;
 /// <param name="log">Logger for rejected files.</param>
 internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
 {
-    /// <summary>Maximum size of the packed files. Larger files are not shared.</summary>
+    /// <summary>
+    /// Maximum size in bytes of an archive of start files. Larger archives are not shared.
+    /// </summary>
     public const int BytesMax = 64 << 20;
 
     /// <summary>
@@ -67,7 +69,8 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
             }
 
             Log.StartFilesRefused(log, app, defect);
-            // Deletes the invalid record, so that the next node can store valid files.
+            // Delete the key that refers to the invalid archive, so that a node can upload a valid
+            // one.
             await store.CommitAsync(new KvBatch().DeleteIfRevision(key, read.Number), ct);
             return false;
         }

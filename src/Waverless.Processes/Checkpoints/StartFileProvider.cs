@@ -12,7 +12,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
 {
     /// <summary>
     /// Interval at which the provider checks whether a process has completed a call. This is also the
-    /// initial delay between two requests for start files from other nodes.
+    /// initial delay between two attempts to download start files that another node has created.
     /// </summary>
     private static readonly TimeSpan _look = TimeSpan.FromSeconds(1);
 
@@ -131,8 +131,9 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
         {
-            // Check this before asking the other nodes for start files. This node then creates its own
-            // files only if no other node had any after the recording was complete.
+            // Check whether this node can create the start files before trying to download them. This
+            // order ensures that the node always makes one last download attempt before it creates
+            // the files itself.
             var canMake = _hasLearned.Task.IsCompleted;
             if (_isThere = await _exchange.TryFetchAsync(_files, ct))
             {
@@ -155,7 +156,9 @@ internal sealed class StartFileProvider : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns whether start files from an earlier run of the node exist.</summary>
+    /// <summary>
+    /// Returns whether start files already exist, for example from before a restart of the node.
+    /// </summary>
     private bool Search()
     {
         try

@@ -319,8 +319,8 @@ internal sealed class ProcessConnection : IDisposable
 
         if (request.BodyCase == Frame.BodyOneofCase.Log)
         {
-            // The process does not wait for log entries to be handled, so excess entries are
-            // dropped.
+            // The process sends log entries without waiting for a reply and cannot detect a backlog.
+            // Entries above the limit are therefore dropped instead of causing a protocol error.
             if (Interlocked.Increment(ref _logs) > _requestsMax)
             {
                 Interlocked.Decrement(ref _logs);

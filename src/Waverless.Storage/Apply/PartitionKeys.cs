@@ -63,7 +63,9 @@ internal readonly struct PartitionKeys(uint number)
     public void ChangeLog(Span<byte> to, ulong revision) =>
         BinaryPrimitives.WriteUInt64BigEndian(Prefix(to, KeySpace.ChangeLog), revision);
 
-    /// <summary>Writes the key of the record that stores one of a client's latest command ids.</summary>
+    /// <summary>
+    /// Writes the key of a command record. Each of a client's recent command ids has one record.
+    /// </summary>
     public void Command(Span<byte> to, ulong client, byte slot)
     {
         var rest = Prefix(to, KeySpace.Commands);
@@ -76,7 +78,7 @@ internal readonly struct PartitionKeys(uint number)
         PrefixBytes + 1 + function.Length;
 
     /// <summary>
-    /// Writes the key of a function's entry in the list of functions that have had events.
+    /// Writes the key of the record that marks a function as having had events in the given state.
     /// </summary>
     public void Function(Span<byte> to, EventState state, ReadOnlySpan<byte> function)
     {

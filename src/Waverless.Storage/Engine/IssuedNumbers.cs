@@ -19,10 +19,10 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
     private const int Bytes = 2 * sizeof(uint);
 
     /// <summary>
-    /// Reads which partition numbers a store has issued. A store written by an earlier Waverless
-    /// version lacks this record, so the record is created from the highest number in the store's
-    /// files. In a cluster, such a store may have reused numbers after it deleted partitions that
-    /// moved to other nodes.
+    /// Reads the record of the partition numbers that a store has issued. Earlier Waverless versions
+    /// did not write this record. If the record is missing, it is created from the highest number in
+    /// the store's files. If the store was part of a cluster, all numbers up to that one are marked
+    /// as possibly reused.
     /// </summary>
     /// <param name="keyspace">The store.</param>
     /// <param name="highestInFiles">

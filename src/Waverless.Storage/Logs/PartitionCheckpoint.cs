@@ -31,8 +31,8 @@ internal sealed class PartitionCheckpoint(
     private volatile Task _running = Task.CompletedTask;
 
     /// <summary>
-    /// Includes the changes of imported log entries in the next checkpoint, because that checkpoint
-    /// deletes these entries.
+    /// Adds the keys that imported log entries changed to the next checkpoint. The checkpoint must
+    /// contain these changes, because it replaces the log entries.
     /// </summary>
     public void Adopt(LogImport loaded)
     {
@@ -119,8 +119,8 @@ internal sealed class PartitionCheckpoint(
 
             DemandOpen();
 
-            // With "length < 0 ? null : array", the value of a deleted key would be empty, not
-            // null.
+            // A deleted key needs a null value. Do not use a conditional expression here: it would
+            // convert a null array to an empty ReadOnlyMemory<byte>.
             ReadOnlyMemory<byte>? value = null;
             if (length >= 0)
             {

@@ -1,9 +1,9 @@
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Determines which disabled feature a rejected module uses, and how to build the module without
-/// it. Wasmtime's C API provides only error texts, so tests check that these texts have not
-/// changed.
+/// Determines which disabled feature a rejected module uses, and how to build the module without that
+/// feature. Wasmtime's C API reports the cause only in its error messages, so tests check that these
+/// messages have not changed.
 /// </summary>
 internal static class DisabledFeature
 {
@@ -32,7 +32,8 @@ internal static class DisabledFeature
     private const string LinearMemory = "use a compiler that keeps its objects in linear memory";
 
     /// <summary>
-    /// Returns the reason why a module cannot run. Null if the error has another cause.
+    /// Explains why Wasmtime rejected a module. Returns null if the error is not about an unsupported
+    /// feature or the size of a table.
     /// </summary>
     internal static string? Explain(string failure)
     {

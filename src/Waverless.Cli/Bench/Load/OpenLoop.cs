@@ -25,7 +25,8 @@ internal sealed class OpenLoop(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    // Starts at 1 for the sender itself, so that the count reaches 0 only after the last call.
+    // Number of pending calls, plus 1 while Send is running. The extra 1 keeps the count above 0
+    // until the last call has been sent.
     private int _underWay = 1;
 
     /// <summary>

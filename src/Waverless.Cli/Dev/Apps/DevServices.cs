@@ -9,7 +9,7 @@ namespace Waverless.Cli.Dev.Apps;
 /// <param name="node">Returns a client for a node that accepts uploads.</param>
 /// <param name="builds">Folder for build results outside the app folders.</param>
 /// <param name="log">Receives the results of builds and deployments.</param>
-/// <param name="hold">Delays the log of an app until its reload has ended.</param>
+/// <param name="hold">Holds back an app's log entries until the returned object is disposed.</param>
 /// <param name="time">The clock.</param>
 internal sealed class DevServices(
     Func<NodeClient> node,

@@ -6,7 +6,8 @@ namespace Waverless.Cli.Dev.Logs;
 internal sealed class EntryLogger(ILogSink sink, TimeProvider time, string category) : ILogger
 {
     /// <summary>
-    /// Prefix of the log categories of functions, followed by the function's address.
+    /// Prefix of a function's log category. The full category is this prefix, a dot and the
+    /// function's address.
     /// </summary>
     public const string Functions = "Waverless.Functions";
 

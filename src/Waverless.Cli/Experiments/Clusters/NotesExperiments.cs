@@ -58,7 +58,8 @@ internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
             select (workload, scheduler)
         ).ToList();
 
-        // Without this round, the first scheduler would be measured while the JIT compiler is still running.
+        // Warm up the nodes. Otherwise, the first scheduler would be measured while the JIT compiler
+        // is still compiling code.
         var warmUp = new LoadSettings
         {
             Callers = WarmUpCallers,

@@ -19,7 +19,9 @@ internal static class WordCount
     /// <summary>Length of a slice, the same as in the WebAssembly version.</summary>
     private const int SliceBytes = 512 << 10;
 
-    /// <summary>Stores the slices and returns their number.</summary>
+    /// <summary>
+    /// Splits the input into slices and stores each slice. Returns the number of slices.
+    /// </summary>
     public static async ValueTask<string> SplitAsync(ReadOnlyMemory<byte> text, IKeys keys)
     {
         var count = 0;

@@ -12,7 +12,8 @@ namespace Waverless.Cluster.Membership;
 /// <param name="Health">The claimed health of the node.</param>
 /// <param name="Profile">The profile that the node has announced.</param>
 /// <param name="By">
-/// The node that makes the claim. It only affects how soon a suspicion ends.
+/// The node that makes the claim. This value is not used to order claims. It only affects how soon a
+/// suspicion ends.
 /// </param>
 internal sealed record MemberRecord(
     ulong Boot,

@@ -7,10 +7,10 @@ internal static class KeyPatternMatcher
 {
     /// <summary>
     /// Returns whether a key matches a pattern. <paramref name="value"/> receives the part of the key
-    /// that matches the placeholder at index <paramref name="captured"/>. <c>{}</c> takes as many
-    /// allowed characters as possible, but leaves those that belong to the following literal. No
-    /// other match is possible, because placeholders are separated by a character that <c>{}</c> does
-    /// not match.
+    /// that matches the placeholder at index <paramref name="captured"/>. The placeholder <c>{}</c>
+    /// matches as many allowed characters as possible, except for the characters that the next
+    /// literal needs. A key can match in only one way, because placeholders are separated by a
+    /// character that <c>{}</c> does not match.
     /// </summary>
     public static bool Match(
         ImmutableArray<PatternToken> tokens,

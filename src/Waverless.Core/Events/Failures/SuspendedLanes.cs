@@ -5,9 +5,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains the suspended lanes. A lane is suspended when one of its events fails permanently and
-/// the dead letters of its app have reached their size limit. Its events wait in the store.
-/// Thread-safe.
+/// Contains the suspended lanes (event queues of functions). A lane is suspended when an event fails
+/// permanently while the app's dead letters are at their size limit. The events of a suspended lane
+/// wait in the store. Thread-safe.
 /// </summary>
 internal sealed class SuspendedLanes(Backlog backlog)
 {

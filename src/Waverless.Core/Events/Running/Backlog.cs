@@ -29,9 +29,9 @@ internal sealed class Backlog(long softMax, long hardMax)
         Interlocked.Add(ref _counters.GetOrAdd(app, static _ => new Counter()).Count, count);
 
     /// <summary>
-    /// Sets whether an app has suspended functions. Only the hard limit applies to an app with
-    /// suspended functions. Their events accumulate, so the soft limit would soon cause all calls to
-    /// the app to be rejected.
+    /// Sets whether an app has suspended functions. While it does, only the hard limit applies to the
+    /// app. Otherwise, the waiting events of these functions would soon reach the soft limit, and all
+    /// calls to the app would be rejected.
     /// </summary>
     public void SetSuspended(string app, bool isSuspended) =>
         Volatile.Write(

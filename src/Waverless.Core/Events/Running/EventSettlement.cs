@@ -193,8 +193,8 @@ internal sealed partial class EventSettlement(
                 continue;
             }
 
-            // Put the later events back into the lane first, because settling this event can
-            // release the ordering key that they wait for.
+            // Return the rest of the group to the queue before handling this event's failure.
+            // Handling the failure can release the ordering key that the remaining events wait for.
             lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
             var failure = InvocationResult.Fail(
                 InvocationStatus.Failed,
@@ -348,8 +348,9 @@ internal sealed partial class EventSettlement(
     }
 
     /// <summary>
-    /// Commits the new state of an event. Returns false if another run has already ended the event,
-    /// or if the commit failed and the event runs again after a pause.
+    /// Commits the new state of an event. Returns false if another run has already recorded the
+    /// event's outcome. Also returns false if the commit failed, in which case the event runs again
+    /// after a pause.
     /// </summary>
     private async ValueTask<bool> CommitAsync(
         FunctionLane lane,

@@ -102,8 +102,8 @@ internal sealed class EventWindow
     public string? FailureAt(int index) => _failures[index];
 
     /// <summary>
-    /// Returns whether an event succeeded. An event also fails if an earlier event with the same
-    /// ordering key failed.
+    /// Returns whether an event succeeded. Returns false if the event itself or an earlier event with
+    /// the same ordering key failed.
     /// </summary>
     public bool Succeeded(int index) =>
         index == Common || (_failures[index] is null && !_isBehind[index]);

@@ -1,10 +1,11 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Decides whether an event that is sent to another node includes the value of its key. The
-/// decision depends on whether the function read the values that were sent before: an unread value
-/// costs the network about as much as a read value saves. Updates are deliberately not
-/// synchronized, because a lost update causes at most one unnecessary value.
+/// Decides whether an event that is sent to another node includes the value of its key. Including the
+/// value saves a remote read if the function reads the value, and wastes about as much network
+/// traffic if it does not. The decision therefore depends on whether the function read earlier
+/// values. The counters are not synchronized, because a lost update only causes one value to be sent
+/// unnecessarily.
 /// </summary>
 internal sealed class ValuePrefetchPolicy
 {

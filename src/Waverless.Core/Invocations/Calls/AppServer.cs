@@ -26,7 +26,7 @@ internal sealed class AppServer : IDisposable
             AllowAutoRedirect = false,
             AutomaticDecompression = DecompressionMethods.None,
 
-            // The forwarder sets the trace headers.
+            // The code that forwards a request sets the trace headers itself.
             ActivityHeadersPropagator = null,
             PooledConnectionIdleTimeout = IdleMax,
             ConnectTimeout = _connectMax,
@@ -59,7 +59,8 @@ internal sealed class AppServer : IDisposable
         {
             if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head)
             {
-                // Add an empty body, because the HTTP client never retries a request that has a body.
+                // An empty body prevents retries: the HTTP client never retries a request that has a
+                // body.
                 request.Content ??= new ByteArrayContent([]);
             }
 

@@ -171,8 +171,8 @@ public sealed partial class Commit
     /// Removes the values of a key and of its index entries from the change log.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="after">Revision number before the first commit to change.</param>
-    /// <param name="until">Revision number of the last commit to change.</param>
+    /// <param name="after">Start of the revision range to remove values from, exclusive.</param>
+    /// <param name="until">End of the revision range to remove values from, inclusive.</param>
     internal void Forget(ReadOnlySpan<byte> key, ulong after, ulong until)
     {
         Begin(CommitTag.Forget, KeyArea.Data, key.Length + 32);

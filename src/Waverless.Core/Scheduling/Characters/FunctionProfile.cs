@@ -12,8 +12,8 @@ namespace Waverless.Scheduling.Characters;
 internal sealed class FunctionProfile(ulong hash, ulong app)
 {
     /// <summary>
-    /// Maximum number of triggered functions that are recorded for a function. Further ones are
-    /// ignored.
+    /// Maximum number of functions that are tracked as being triggered by one function. Additional
+    /// functions are ignored.
     /// </summary>
     public const int EdgesMax = 16;
 

@@ -171,8 +171,8 @@ internal sealed partial class WorkflowTurn
 
     /// <summary>
     /// Removes a step and everything after it from the history, so that the workflow runs again from
-    /// that step. Returns the inputs to deliver: the removed events, the removed outcomes of earlier
-    /// steps, and the waiting inputs.
+    /// that step. Returns the inputs to deliver: removed items that are events or outcomes of the
+    /// remaining steps, followed by <paramref name="waiting"/>.
     /// </summary>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
@@ -220,8 +220,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Resends the timer messages of unfinished pauses. The original messages were discarded if they arrived
-    /// after the workflow had ended.
+    /// Resends the timer messages of unfinished pauses when a workflow is retried. If the workflow
+    /// had ended before the retry, the original timer messages may have been discarded.
     /// </summary>
     private void RestartPauses(IEnumerable<HistoryItem> items)
     {

@@ -15,8 +15,8 @@ namespace Waverless.Storage.Apply;
 internal sealed class ChangeRecord
 {
     /// <summary>
-    /// Length in bytes of the longest value stored in the change log. Longer values are read by
-    /// key.
+    /// Maximum length in bytes of a value in the change log. For a longer value, the log contains
+    /// only the key, and the value must be read from the store.
     /// </summary>
     public const int ValueBytesMax = 4096;
 
