@@ -59,13 +59,13 @@ internal static partial class LeaseLog
     )]
     public static partial void Loaded(ILogger logger, int shards, int partitions);
 
-    [LoggerMessage(3507, LogLevel.Information, "{Shards} shards were given to other nodes.")]
+    [LoggerMessage(3507, LogLevel.Information, "{Shards} shards were moved to other nodes.")]
     public static partial void Released(ILogger logger, int shards);
 
     [LoggerMessage(
         3508,
         LogLevel.Warning,
-        "Giving shards to other nodes failed and will be retried. {Reason}"
+        "Moving shards to other nodes failed and will be retried. {Reason}"
     )]
     public static partial void ReleaseFailed(ILogger logger, string reason);
 
