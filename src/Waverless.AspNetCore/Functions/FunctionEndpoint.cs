@@ -10,8 +10,8 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Calls functions over HTTP. A small call allocates only the request object and awaits nothing
-/// unless the function or the network is asynchronous.
+/// Handles HTTP requests that call functions. For a small request, it allocates only the request
+/// object, and completes synchronously unless it must wait for the function or the network.
 /// </summary>
 /// <param name="node">The host's node.</param>
 /// <param name="direct">Forwards requests to servers of apps.</param>

@@ -8,9 +8,9 @@ namespace Waverless.AspNetCore.Telemetry;
 internal static class SeriesLabels
 {
     /// <summary>
-    /// Returns the tags and the node's label, without braces. If several tag names become the same
-    /// label, their values are joined with a semicolon, because Prometheus rejects duplicate
-    /// labels.
+    /// Formats the tags of a metric and the node's label as a comma-separated list of Prometheus
+    /// labels. If several tag names become the same label, their values are joined with a semicolon,
+    /// because Prometheus rejects duplicate labels.
     /// </summary>
     public static string Of(ReadOnlyTagCollection tags, KeyValuePair<string, string> node)
     {

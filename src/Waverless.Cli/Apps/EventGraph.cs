@@ -25,7 +25,9 @@ internal sealed record EventGraph(
     public IReadOnlyDictionary<string, string> Load { get; private init; } =
         new Dictionary<string, string>();
 
-    /// <summary>Returns the address of a function and its load.</summary>
+    /// <summary>
+    /// Returns the address of a function, followed by its load figures if there are any.
+    /// </summary>
     public string Label(string function) =>
         Load.TryGetValue(function, out var load) ? $"{function}  {load}" : function;
 

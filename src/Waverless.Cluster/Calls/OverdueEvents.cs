@@ -21,7 +21,9 @@ internal sealed class OverdueEvents(TimeProvider time)
     public void Serve(PeerRequests requests) =>
         requests.OnRequest(ClusterMessages.EventOutcome, OutcomeRequest.Parser, AnswerAsync);
 
-    /// <summary>Keeps the outcome of a function for the owner of its event.</summary>
+    /// <summary>
+    /// Stores the outcome of an invocation, so that the node that owns the event can request it.
+    /// </summary>
     public async Task KeepAsync(NodeId owner, ulong run, Task<RunReply> running)
     {
         _runs[(owner, run)] = running;

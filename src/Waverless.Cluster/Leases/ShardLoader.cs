@@ -115,7 +115,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
                 .Where(shard => !isReleasing(shard) && MayLoad(shard)),
         ];
 
-    /// <summary>Returns the copies of partitions that other nodes own.</summary>
+    /// <summary>Returns the partitions that other nodes own and of which this node has a copy.</summary>
     private IEnumerable<PartitionId> Foreign() =>
         parts.Engine.Partitions.Where(partition =>
             !parts.Owners.IsLocal(partition) && !isReleasing(PartitionOwners.ShardOf(partition))
@@ -187,8 +187,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // The node's startup does not load the events of partitions that arrive this late. Wait
-            // until the node is ready, so that the events are loaded below.
+            // The node's startup has already begun to load events and will miss these partitions.
+            // Wait until the node is ready, so that the code below loads their events.
             await parts.Ready;
         }
 

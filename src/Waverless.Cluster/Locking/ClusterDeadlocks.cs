@@ -11,8 +11,9 @@ namespace Waverless.Cluster.Locking;
 /// the lock waits of all nodes. All nodes then choose the same wait as the deadlock victim.
 /// </summary>
 /// <remarks>
-/// The nodes reply at different times. A deadlock therefore counts only if the previous check also
-/// found all of its waits: a waiting function cannot release a lock in between.
+/// The nodes reply at different times. A deadlock is therefore reported only if two consecutive
+/// checks find all of its waits. A function that is still waiting cannot have released a lock between
+/// the checks.
 /// </remarks>
 internal sealed class ClusterDeadlocks(
     PeerClient peers,

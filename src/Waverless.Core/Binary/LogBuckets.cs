@@ -13,7 +13,7 @@ internal static class LogBuckets
     /// <summary>Number of buckets. The last one also contains all larger values.</summary>
     public const int Count = 125;
 
-    /// <summary>Largest value with its own bucket: 2^31 - 1.</summary>
+    /// <summary>Values above this limit (2^31 - 1) are counted in the last bucket.</summary>
     private const long ValueMax = (1L << 31) - 1;
 
     private static readonly float[] Middles = [.. Enumerable.Range(0, Count).Select(MiddleOf)];

@@ -168,8 +168,8 @@ internal sealed class AdaptiveScheduler(
 }
 
 /// <summary>
-/// Caches the preferred node orders of recently placed apps. If two apps have the same slot, the
-/// later one replaces the other. Thread-safe without locks.
+/// Caches the preferred order of nodes for each recently scheduled app. If two apps map to the same
+/// cache slot, the later one replaces the other. Thread-safe without locks.
 /// </summary>
 internal sealed class OrderCache
 {

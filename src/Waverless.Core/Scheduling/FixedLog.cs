@@ -56,7 +56,8 @@ internal static class FixedLog
     }
 
     /// <summary>
-    /// Returns ln(1 + r) for r below 2^-8, both in units of 2^-64, from four terms of the series.
+    /// Returns ln(1 + r) for r below 2^-8, using four terms of the Taylor series. The argument and
+    /// the result are in units of 2^-64.
     /// </summary>
     private static ulong LogOnePlus(ulong r)
     {

@@ -46,7 +46,8 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // A known revision is the stronger condition: it implies that the key is present.
+            // If the earlier read recorded only that the key is present, use the new state, which may
+            // include the key's revision.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

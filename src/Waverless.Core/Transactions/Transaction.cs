@@ -106,7 +106,7 @@ internal sealed class Transaction(
     /// the batch's writes. Conditions that hold are checked again at the commit.
     /// </summary>
     /// <returns>
-    /// The index of the failed condition, or -1 if all conditions hold, and the writes.
+    /// The index of the failed condition (-1 if all conditions hold) and the batch's writes.
     /// </returns>
     public async ValueTask<(int Failed, Commit Writes)> DecideAsync(
         Commit batch,

@@ -6,12 +6,14 @@ using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
-/// <summary>Methods that start workflows and send events with JSON.</summary>
+/// <summary>
+/// Extension methods that start workflows and send events, with data serialized as JSON.
+/// </summary>
 public static class WorkflowsExtensions
 {
     /// <summary>Starts a workflow with JSON as input, and returns its id.</summary>
     /// <typeparam name="T">Type of the input.</typeparam>
-    /// <param name="workflows">The service.</param>
+    /// <param name="workflows">The workflow service.</param>
     /// <param name="function">Function with the workflow's code, as <c>app/function</c>.</param>
     /// <param name="input">Input of the workflow.</param>
     /// <param name="type">JSON metadata of the input.</param>
@@ -51,7 +53,7 @@ public static class WorkflowsExtensions
 
     /// <summary>Sends an event with JSON data to a workflow.</summary>
     /// <typeparam name="T">Type of the data.</typeparam>
-    /// <param name="workflows">The service.</param>
+    /// <param name="workflows">The workflow service.</param>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="name">Name of the event.</param>

@@ -14,7 +14,10 @@ internal sealed class KnownNodesWriter(ClusterMember cluster, JoinedFolder folde
     private readonly Lock _lock = new();
     private string _kept = "";
 
-    /// <summary>Starts saving the list. Saving ends when the node leaves the cluster.</summary>
+    /// <summary>
+    /// Saves the list of known nodes after each membership change, until this node leaves the
+    /// cluster.
+    /// </summary>
     public void Follow() => cluster.Members.Changed += Keep;
 
     private void Keep(MembershipView _)

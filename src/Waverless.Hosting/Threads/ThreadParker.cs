@@ -1,6 +1,6 @@
 namespace Waverless.Hosting.Threads;
 
-/// <summary>Lets one thread sleep until the thread gets a permit or must end.</summary>
+/// <summary>Lets one thread sleep until the thread is allowed to run work or must exit.</summary>
 /// <remarks>
 /// Each <see cref="Reset"/> is followed by exactly one wake-up. The thread must consume that
 /// wake-up before it sleeps again, because the wake-up would otherwise end the next sleep.

@@ -79,8 +79,8 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
             }
 
             _idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            // Cancels in reverse order: a request that ends immediately, on this thread, starts the
-            // next one, which must already be cancelled.
+            // Cancel in reverse order. A cancelled request can end synchronously and start the next
+            // request, which must already be cancelled by then.
             for (var last = _requests.Count - 1; last >= 0; last--)
             {
                 _requests[last].Cancel();

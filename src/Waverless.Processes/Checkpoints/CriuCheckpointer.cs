@@ -11,7 +11,7 @@ namespace Waverless.Processes.Checkpoints;
 /// id is therefore always free, several processes can be restored from one checkpoint, and all
 /// child processes end with the first process of the namespace. Thread-safe.
 /// </summary>
-/// <param name="log">Logger for the result of the check for CRIU, which is logged once.</param>
+/// <param name="log">Logger that reports once whether CRIU is available.</param>
 internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
 {
     private const string BootId = "/proc/sys/kernel/random/boot_id";
@@ -20,10 +20,10 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     private static readonly string? _unshare = SystemProgram.Find("unshare");
 
     /// <summary>
-    /// Options that make the JVM map its shared classes at the default address. At a random
-    /// address, the JVM would copy them, which adds 7 MB to the checkpoint, and all restored
-    /// processes would use the same address anyway. The first option makes older JVMs ignore the
-    /// others.
+    /// Options that make the JVM map its shared classes at the default address. At a random address,
+    /// the JVM would copy the classes, which adds 7 MB to the checkpoint. A random address has no
+    /// benefit here, because all restored processes would share it. The first option makes older JVMs
+    /// ignore unknown options.
     /// </summary>
     private static readonly string[] _java =
     [
@@ -166,7 +166,7 @@ internal readonly record struct Outputs(string Standard, string Error)
     /// <summary>Returns the pipes of a running process.</summary>
     public static Outputs Of(int process) => new(NameOf(process, 1), NameOf(process, 2));
 
-    /// <summary>Reads the names of the pipes from the folder of a checkpoint.</summary>
+    /// <summary>Reads the names of the output pipes from the folder of a checkpoint.</summary>
     public static Outputs Read(string folder)
     {
         var lines = File.ReadAllLines(Path.Combine(folder, FileName));

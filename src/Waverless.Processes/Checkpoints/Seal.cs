@@ -13,7 +13,7 @@ internal static class Seal
     private const string FileName = "waverless-seal";
 
     /// <summary>Records all files in a folder.</summary>
-    /// <param name="folder">Complete folder.</param>
+    /// <param name="folder">Folder whose files have all been written.</param>
     /// <param name="use">
     /// Single-line string that identifies the environment in which the files are valid.
     /// </param>

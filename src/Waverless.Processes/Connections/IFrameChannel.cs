@@ -5,7 +5,7 @@ namespace Waverless.Processes.Connections;
 
 /// <summary>
 /// Exchanges frames of the process protocol with a process. Implementations translate them if the
-/// process uses another protocol. Reading is not thread-safe, writing is.
+/// process uses another protocol. Writing is thread-safe, but reading is not.
 /// </summary>
 internal interface IFrameChannel : IDisposable
 {

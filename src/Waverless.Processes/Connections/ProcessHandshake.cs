@@ -41,7 +41,8 @@ internal sealed record ProcessHandshake(
         );
 
     /// <summary>
-    /// Returns the reason why the first frame is rejected. Null if it is accepted.
+    /// Validates the first frame that a process sends. Returns the reason for rejecting the frame, or
+    /// null if it is valid.
     /// </summary>
     public string? Refuse(Hello hello)
     {

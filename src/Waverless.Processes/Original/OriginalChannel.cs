@@ -159,9 +159,9 @@ internal sealed class OriginalChannel(
     }
 
     /// <summary>
-    /// Ends the call if a request of the function was rejected. The original Java library treats
-    /// any answer to a write as success, so a rejected write gets no answer. For other requests, an
-    /// empty answer makes the library throw.
+    /// Ends the call if a request of the function was rejected. The original Java library treats any
+    /// answer to a write as success, so a rejected write gets no answer. Other rejected requests get
+    /// an empty answer, which makes the library throw.
     /// </summary>
     private void Refuse(Frame frame)
     {

@@ -10,8 +10,8 @@ namespace Waverless.Processes.Packages;
 internal sealed class AppFolder(string root)
 {
     /// <summary>
-    /// Name prefix of the folders with files for fast starts, which are next to the version
-    /// folders.
+    /// Name prefix of the folders whose files speed up process starts. These folders are siblings of
+    /// an app's version folders.
     /// </summary>
     public const string StartsPrefix = "starts-";
 

@@ -6,7 +6,7 @@ using Waverless.Transport.Identity;
 
 namespace Waverless.Storage.Postgres.Database;
 
-/// <summary>Creates the tables of a cluster and its certificate authority.</summary>
+/// <summary>Creates the database tables and the certificate authority of a cluster.</summary>
 internal static class ClusterTables
 {
     /// <summary>
@@ -72,8 +72,8 @@ internal static class ClusterTables
         return (cluster.Name, cluster.Authority);
     }
 
-    // Checked first, because the statements that create the tables wait for all running commits
-    // even if the tables already exist.
+    // Call this method before creating the tables. The CREATE statements wait for all running
+    // commits, even if the tables already exist.
     private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         await using var find = PostgresLog.Command(connection, Schema.Exists);

@@ -71,8 +71,8 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
     }
 
     /// <summary>
-    /// Flushes all files to disk. When RocksDB writes the new identity of the store, it flushes
-    /// only its log.
+    /// Flushes all files in a folder to disk. RocksDB itself flushes only its log when it writes the
+    /// new identity of the restored store.
     /// </summary>
     private static void FlushAll(string folder)
     {

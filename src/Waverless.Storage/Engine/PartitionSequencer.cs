@@ -283,8 +283,8 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     }
 
     /// <summary>
-    /// Returns the given result for all commits of a group that have no result yet, because an
-    /// error occurred before they were written.
+    /// Completes the unanswered commits of the current group with the given result. Called if an
+    /// error occurred before those commits were written.
     /// </summary>
     private void AnswerRest(CommitResult result)
     {

@@ -40,8 +40,7 @@ internal static class MovedKeys
         batch.DeleteRange(Whole(number, default), Whole(number + 1, default));
 
     /// <summary>
-    /// Frees the space of the records of a deleted partition or import now, and not at the next
-    /// compaction.
+    /// Frees the disk space of a deleted partition or import without waiting for the next compaction.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="number">Number of the partition.</param>

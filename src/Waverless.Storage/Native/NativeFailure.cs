@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Waverless.Storage.Native;
 
-/// <summary>Converts the library's error strings to typed exceptions.</summary>
+/// <summary>Converts RocksDB's error strings to typed exceptions.</summary>
 internal static class NativeFailure
 {
     /// <summary>

@@ -77,7 +77,8 @@ internal sealed class OtlpSettings
             };
         }
 
-        // Unlike the common endpoint, this one is a complete URL to which no path is added.
+        // A signal-specific endpoint is a complete URL. No path is appended, unlike for the common
+        // endpoint.
         if (Find(signal, "ENDPOINT") is (_, { } endpoint) address)
         {
             exporter.Endpoint = Uri.TryCreate(endpoint, UriKind.Absolute, out var uri)

@@ -53,9 +53,9 @@ public static class JoinClient
                     EnabledSslProtocols = SslProtocols.Tls13,
                     ApplicationProtocols = [JoinMessages.Protocol],
                     // The cluster's certificate authority is not known yet, so any server certificate
-                    // is accepted here. The proof of the token in the join request is bound to this
-                    // certificate. The Check method later verifies that the token's authority signed
-                    // the certificate.
+                    // is accepted here. The join request contains a proof of the token that is bound
+                    // to this certificate. The Check method later verifies that the certificate was
+                    // signed by the authority of the cluster that issued the token.
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                         (server = certificate?.GetRawCertData() ?? []).Length > 0,
                 },

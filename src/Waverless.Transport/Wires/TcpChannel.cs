@@ -47,8 +47,8 @@ internal sealed class TcpChannel(Socket socket, SslStream tls, NodeId peer) : Wi
     }
 
     /// <summary>
-    /// Reads and discards remaining data before closing. If a TCP connection is closed with unread
-    /// data, it is reset, and data that was sent but has not arrived is lost.
+    /// Reads and discards remaining data before closing. Closing a TCP connection with unread data
+    /// resets the connection, which loses any outgoing data still in transit.
     /// </summary>
     private async Task DrainAsync(TimeSpan patience)
     {

@@ -9,7 +9,7 @@ internal static class RunPlots
     private const string Workload = "workload";
 
     /// <summary>
-    /// Maximum number of runs that are plotted over time. The table contains all runs.
+    /// Maximum number of runs that are plotted over time. The report's table contains all runs.
     /// </summary>
     private const int OverTimeMax = 8;
 

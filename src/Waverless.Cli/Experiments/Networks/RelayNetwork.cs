@@ -6,8 +6,8 @@ using Waverless.Hosting.Threads;
 namespace Waverless.Cli.Experiments.Networks;
 
 /// <summary>
-/// Limits the network with a relay for each ordered pair of nodes. Needs no privileges and works on
-/// all platforms.
+/// Simulates a slow network by sending the traffic of each ordered pair of nodes through a relay.
+/// Needs no privileges and works on all platforms.
 /// </summary>
 internal sealed class RelayNetwork : ILimitedNetwork
 {

@@ -1,8 +1,9 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// Estimates how slow this node is itself (the local health multiplier of Lifeguard). A node that
-/// misses responses from many others is probably slow, so it waits longer before it suspects them.
+/// Estimates how slow the local node is (the local health multiplier of the Lifeguard protocol). A
+/// node that misses responses from many other nodes is probably slow itself, so it waits longer
+/// before it suspects them.
 /// </summary>
 internal sealed class LocalHealth
 {

@@ -62,8 +62,8 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
     /// </summary>
     private void CheckForeignWrites(YamlEntry? kvs, FunctionManifest function)
     {
-        // Zip pairs each entry of 'kvs' with its grant, because function.Kvs has an element even
-        // for an entry with errors.
+        // The two lists line up, because function.Kvs has one grant for each entry of 'kvs', even for
+        // an entry with errors.
         foreach (var (entry, grant) in Entries(kvs).Zip(function.Kvs))
         {
             if (SharingRules.IsForeignWrite(grant))

@@ -33,7 +33,7 @@ internal static class RunLimits
 
     /// <summary>
     /// Length in seconds of the period that <see cref="RunWindow"/> covers, including the current
-    /// step.
+    /// time step.
     /// </summary>
     public const int WindowSeconds = 60;
 }

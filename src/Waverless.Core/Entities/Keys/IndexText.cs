@@ -3,9 +3,10 @@ using System.Text;
 namespace Waverless.Entities.Keys;
 
 /// <summary>
-/// Encodes text as valid UTF-8 whose bytes sort like <see cref="string.CompareOrdinal(string,
-/// string)"/>, which compares UTF-16. Only the first <see cref="BytesMax"/> bytes determine the
-/// order. Longer text also contains a hash, so that different texts have different encodings.
+/// Encodes text as valid UTF-8 whose bytes sort like
+/// <see cref="string.CompareOrdinal(string, string)"/>, which compares UTF-16. Only the first
+/// <see cref="BytesMax"/> bytes determine the order. The encoding of a longer string includes a hash,
+/// so that different strings have different encodings.
 /// </summary>
 internal static class IndexText
 {

@@ -25,10 +25,10 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     private int _read;
     private int _converted;
 
-    /// <summary>Number of entities that were read since the start of the program.</summary>
+    /// <summary>Number of entities that this instance has read.</summary>
     public long Read { get; private set; }
 
-    /// <summary>Number of entities that were converted since the start of the program.</summary>
+    /// <summary>Number of entities that this instance has converted.</summary>
     public long Converted { get; private set; }
 
     /// <summary>
@@ -71,7 +71,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
             await AddAsync(missing, next);
         }
 
-        // An index build does not change the meaning of the entities, so it triggers no functions.
+        // An index build changes only how entities are stored, so it must not trigger functions.
         var result = await store.CommitQuietlyAsync(_batch);
         if (result.IsCommitted)
         {

@@ -47,7 +47,8 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
         Names.IntersectBy(indexes, name => name.TrimStart(Building));
 
     /// <summary>
-    /// Returns whether the record exists and lists only indexes that the entity type declares.
+    /// Returns whether a list of indexes is stored and contains only indexes that the entity type
+    /// declares.
     /// </summary>
     public bool IsKnownTo<T>()
         where T : class, IEntity<T>

@@ -24,7 +24,7 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     /// </summary>
     public bool IsFull => _known.Count >= countMax || Bytes >= bytesMax;
 
-    /// <summary>Whether there is room for the next page from disk.</summary>
+    /// <summary>Whether another page of events from disk fits within the memory limits.</summary>
     public bool HasRoomToRead =>
         _known.Count <= countMax - ReadMax.Events && Bytes <= bytesMax - ReadMax.Bytes;
 

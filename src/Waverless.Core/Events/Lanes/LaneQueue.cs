@@ -5,10 +5,10 @@ namespace Waverless.Events;
 
 /// <summary>
 /// The in-memory queue of one function's events in one partition. It contains the ready events in
-/// order, and the blocked events, whose ordering key is held by another event. Events that exceed
-/// the size limit stay on disk and are read when there is room. Blocked events use at most half of
-/// the memory, and reads skip further blocked events. Not thread-safe: callers hold the lock of the
-/// lane.
+/// order, and the blocked events, whose ordering key is held by another event. Events that exceed the
+/// size limit stay on disk and are read when there is room. Blocked events use at most half of the
+/// queue's memory. Further blocked events are skipped and stay on disk. Not thread-safe: callers hold
+/// the lock of the lane.
 /// </summary>
 internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
 {
@@ -71,9 +71,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         _passed.HasWanted
         || (_frontier.IsSpilled && ReadyCount <= memoryMax / 4 && _readyBytes <= bytesMax / 4);
 
-    /// <summary>
-    /// Whether the next read loads events of one ordering key that earlier reads left on disk.
-    /// </summary>
+    /// <summary>Whether the next read from disk loads the skipped events of one ordering key.</summary>
     public bool WantsPassed => _passed.HasWanted;
 
     /// <summary>Maximum size of one read.</summary>
@@ -87,8 +85,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <returns>Whether the event was taken into memory.</returns>
     public bool Committed(PendingEvent pending)
     {
-        // Leave an event that needs the key's old value on disk, because only its stored record
-        // contains that value.
+        // If the event needs the key's old value, it must be read from disk later. Only the stored
+        // record of the event contains that value.
         var isWhole = (pending.Record.Flags & EventFlags.WantsOldValue) == 0;
         var hasRoom = Count < memoryMax && Bytes + pending.Bytes <= bytesMax;
         var isTaken = _frontier.TryAdvance(pending.Position, hasRoom && isWhole);
@@ -129,9 +127,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         _frontier.EndRead(page.Last, page.IsLast);
     }
 
-    /// <summary>
-    /// Starts to read the events of one ordering key that earlier reads left on disk.
-    /// </summary>
+    /// <summary>Starts to read the skipped events of one ordering key from disk.</summary>
     public SkippedKeyRead BeginPassedRead() => _passed.BeginRead(_frontier);
 
     /// <summary>
@@ -339,8 +335,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // Iterate in reverse: the first event of each ordering key releases the key, and must do so
-        // after the later events of that key have been handled.
+        // The first event of each ordering key releases that key. Iterate in reverse, so that the key
+        // is released only after its later events have been handled.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

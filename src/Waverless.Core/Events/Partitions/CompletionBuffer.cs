@@ -146,8 +146,8 @@ internal sealed class CompletionBuffer(
         }
 
         /// <summary>
-        /// Reports that the events have ended. Consecutive events of the same lane are reported
-        /// together.
+        /// Reports the completed events to their lanes. Consecutive events of the same lane are
+        /// reported together.
         /// </summary>
         private void End()
         {

@@ -27,8 +27,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     /// <summary>Removes a wait that has ended.</summary>
     /// <param name="wait">The wait.</param>
     /// <param name="hasTimedOut">
-    /// Whether the call has timed out. The wait then stays recorded, so that the error messages of
-    /// the callers can describe it.
+    /// Whether the call has timed out. If true, the waiting invocation and its callers keep their
+    /// reference to the wait, so that their error messages can describe it.
     /// </param>
     public void End(RemoteCallWait wait, bool hasTimedOut)
     {

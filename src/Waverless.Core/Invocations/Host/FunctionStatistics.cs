@@ -6,7 +6,7 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class FunctionStatistics(TimeProvider time)
 {
-    /// <summary>Minimum number of runs before a function can count as short.</summary>
+    /// <summary>Minimum number of runs before <see cref="IsQuick"/> can be true.</summary>
     public const int SamplesMin = 32;
 
     /// <summary>
@@ -23,7 +23,7 @@ internal sealed class FunctionStatistics(TimeProvider time)
     /// <summary>Minimum duration of a long run, in milliseconds.</summary>
     public const int LongMs = 50;
 
-    /// <summary>Minimum number of runs before a function can count as long.</summary>
+    /// <summary>Minimum number of runs before <see cref="IsLong"/> can be true.</summary>
     public const int LongSamplesMin = 4;
 
     private readonly long _shortTicks = time.TimestampFrequency / 1_000;
@@ -33,7 +33,9 @@ internal sealed class FunctionStatistics(TimeProvider time)
     private int _long;
     private int _penalty;
 
-    /// <summary>Whether the observed 99th percentile is below 1 ms, including waits.</summary>
+    /// <summary>
+    /// Whether more than 99% of the observed runs took less than 1 ms, including waits.
+    /// </summary>
     public bool IsQuick => _runs >= SamplesMin && _slow * 100L < _runs;
 
     /// <summary>

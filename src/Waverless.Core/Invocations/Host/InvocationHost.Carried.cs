@@ -17,16 +17,17 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.Got(Call.Address.App, began, read.Length);
 
-        // A small value of the triggering key can be sent with the event. This is recorded even on the
-        // partition's owner, to estimate the cost of running the function on another node.
+        // If the function ran on another node, a small value of the triggering key would be sent with
+        // the event and save a round trip. Record that saving even when the function runs on the
+        // partition's owner, so that the cost of a remote run can be estimated.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.Read(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.Read(key.Span, read.Number);
     }
 
     /// <summary>
-    /// Returns the value that was sent with the event, for reads outside a transaction. Null if not
-    /// available.
+    /// Returns the value of a key if that value was sent with the event, otherwise null. Used for
+    /// reads outside a transaction.
     /// </summary>
     private KvRead? TakeCarried(PartitionId partition, KvKey key, IBufferWriter<byte> into)
     {

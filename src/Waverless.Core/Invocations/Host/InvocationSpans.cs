@@ -59,7 +59,7 @@ internal sealed class InvocationSpans(uint node) : IDisposable
         return span;
     }
 
-    /// <summary>Ends the span of a run, or of a call that another node ran.</summary>
+    /// <summary>Ends the span of a local run or of a remote call.</summary>
     public static void End(Activity span, InvocationStatus status)
     {
         if (status != InvocationStatus.Completed)
@@ -73,7 +73,7 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     }
 
     /// <summary>
-    /// Starts the span of a call that another node runs. Null if no listener is attached.
+    /// Starts the span of a call to another node. Returns null if no listener is attached.
     /// </summary>
     public Activity? BeginRemote(FunctionAddress function, NodeId to, ActivityContext parent)
     {

@@ -12,7 +12,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
 {
     private ulong _number = NumberOf(cause, id);
 
-    // Whether earlier batches of the same commit have written the key.
+    // Whether the function has already written the triggering key in its uncommitted transaction.
     private bool _isWritten;
 
     public ReadOnlyMemory<byte> Key { get; } = cause?.Kind.IsOfKey() == true ? cause.Key : default;
@@ -56,7 +56,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     /// unchanged if it does not delete that key. A delete after a write in the same commit stays
     /// unconditional, because it removes only the function's own value.
     /// </summary>
-    /// <param name="commit">A batch of the function.</param>
+    /// <param name="commit">A batch of writes that the function has submitted.</param>
     /// <param name="isOneCommit">
     /// Whether all batches of the function are part of one commit.
     /// </param>

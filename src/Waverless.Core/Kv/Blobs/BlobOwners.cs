@@ -1,8 +1,8 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Tracks which keys may have blobs. Writing such a key starts the blob collector. If a blob is not
-/// tracked, the collector finds it when the node starts the next time. Thread-safe.
+/// Tracks which keys may have blobs. A write to a tracked key starts the garbage collection of unused
+/// blobs. Untracked blobs are not collected until the node restarts. Thread-safe.
 /// </summary>
 internal sealed class BlobOwners
 {

@@ -31,8 +31,9 @@ public sealed partial class Commit
     /// </summary>
     internal const byte SystemBit = 0x80;
 
-    // Maximum size of a buffer that is kept for reuse. The largest value fits into such a buffer.
-    // Allocating buffers of this size again and again would cause full garbage collections.
+    // Maximum size of a buffer that is kept for reuse. A commit with one value of the maximum size
+    // fits into this limit. Repeatedly allocating buffers of this size would cause full garbage
+    // collections.
     private const int KeptBytesMax = (1024 + 256) * 1024;
 
     private byte[] _buffer = new byte[256];

@@ -53,8 +53,8 @@ internal sealed class CommitPipeline(
             : new PartitionId(app, 0);
 
     /// <summary>
-    /// Returns the partition and the unqualified key for a key that a function uses. The key can
-    /// belong to another app.
+    /// Returns the partition of a key that a function uses, and the key without its app prefix. The
+    /// key can belong to another app.
     /// </summary>
     public (PartitionId Partition, KvKey Key) Locate(string app, KvKey key)
     {
@@ -68,8 +68,8 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Commits conditions and mutations together with the events that they trigger. Waiting
-    /// completions of earlier events are added, unless the commit is likely to fail or is already
+    /// Commits conditions and mutations together with the events that they trigger. The commit also
+    /// stores the buffered completions of earlier events, unless it is likely to fail or is already
     /// large.
     /// </summary>
     /// <param name="app">App that the keys belong to.</param>
@@ -172,8 +172,8 @@ internal sealed class CommitPipeline(
         commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
         var forwarded = ForwardedBlobs.Note(partition, commit, blobs.Owners, blobs.Leases);
 
-        // A commit with a command id may be a retry. The engine would then return the earlier result
-        // without writing the added completions.
+        // Do not add completions to a commit with a command id. The commit may be a retry, for which
+        // the engine returns the earlier result and writes nothing.
         var finished =
             commit.ConditionCount == 0 && !commit.CommandId.IsPresent
                 ? completions.TakeInto(commit, partition)

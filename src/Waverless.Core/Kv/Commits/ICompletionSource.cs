@@ -25,8 +25,8 @@ internal interface ICompletionSource
 internal interface ICompletions
 {
     /// <summary>
-    /// Ends the events if the commit succeeded. Otherwise keeps their completions for the next
-    /// commit.
+    /// If the commit succeeded, ends the events that it completed. Otherwise, keeps the completions
+    /// for the next commit.
     /// </summary>
     void Settle(bool committed);
 }

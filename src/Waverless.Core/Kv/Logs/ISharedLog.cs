@@ -1,8 +1,9 @@
 namespace Waverless.Kv.Logs;
 
 /// <summary>
-/// The durable log and checkpoint of all partitions, in a database that all nodes use. A commit is durable
-/// once its records are in the log. Only the owner of a partition can append to its log. Thread-safe.
+/// Stores a log and a checkpoint for each partition in a database that all nodes use. A commit is
+/// durable once its records are in the log. Only the owner of a partition can append to its log.
+/// Thread-safe.
 /// </summary>
 internal interface ISharedLog
 {
@@ -20,7 +21,7 @@ internal interface ISharedLog
     Task<LogHead> OpenAsync(PartitionId partition, LogStart first, CancellationToken ct);
 
     /// <summary>Reads a whole partition: the checkpoint, and then the later log entries.</summary>
-    /// <returns>The partition at the revision that was read.</returns>
+    /// <returns>The head of the log, with the last revision that was read.</returns>
     /// <exception cref="StorageException">
     /// The database cannot be reached, or another node owns the partition.
     /// </exception>
@@ -73,7 +74,9 @@ internal interface ILogReader
     /// <param name="value">The value.</param>
     void Record(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
-    /// <summary>Adds the records of a log entry, which replace earlier versions.</summary>
+    /// <summary>
+    /// Adds the records of a log entry. They replace earlier records with the same keys.
+    /// </summary>
     void Entry(ReadOnlySpan<byte> records);
 }
 

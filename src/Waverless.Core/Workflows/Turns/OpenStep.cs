@@ -24,12 +24,12 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Code of the step. Null if the step has none.</summary>
     public StepCode? Code { get; init; }
 
-    /// <summary>Maximum number of attempts. Null for the retry settings of the function.</summary>
+    /// <summary>Maximum number of attempts. Null to use the retry settings of the function.</summary>
     public int? AttemptsMax { get; init; }
 
     /// <summary>
-    /// Validates the data of an event: returns the reason why the data cannot end this wait, or null if it
-    /// can. The property is null if any data is accepted.
+    /// Delegate that validates the data of an event. It returns the reason why the data is invalid,
+    /// or null for valid data. If no delegate is set, any data is accepted.
     /// </summary>
     public Func<ReadOnlyMemory<byte>, string?>? Refuse { get; init; }
 

@@ -51,7 +51,9 @@ internal static class Lists
         return words.ToImmutable();
     }
 
-    /// <summary>Reads a mapping with text values and adds its entries to the defaults.</summary>
+    /// <summary>
+    /// Reads a mapping with string values, and returns its entries merged with the given defaults.
+    /// </summary>
     public static ImmutableSortedDictionary<string, string> Pairs(
         ManifestContext context,
         YamlEntry? entry,

@@ -23,7 +23,7 @@ internal static class InvisibleCharacter
         return -1;
     }
 
-    /// <summary>Returns the name of the character for messages.</summary>
+    /// <summary>Returns the name of an invisible character, for use in error messages.</summary>
     public static string Describe(char character) =>
         character switch
         {

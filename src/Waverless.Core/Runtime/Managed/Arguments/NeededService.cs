@@ -22,8 +22,8 @@ internal readonly record struct NeededService(Type Type, object? Key)
         );
 
     /// <summary>
-    /// Returns a hint for error messages that explains how to register a service. Empty if there is no hint
-    /// for the type.
+    /// Returns a hint on how to register a service, for use in error messages. Empty if there is no
+    /// hint for the type.
     /// </summary>
     public static string HintFor(Type type) =>
         typeof(DbTransaction).IsAssignableFrom(type)

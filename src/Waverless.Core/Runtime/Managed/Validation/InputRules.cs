@@ -15,7 +15,7 @@ internal static class InputRules
     /// <summary>Checks a value and records the reasons why it is not valid.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="owner">Object that contains the value.</param>
-    /// <param name="name">Name of the value for the caller.</param>
+    /// <param name="name">Name under which errors in the value are reported to the caller.</param>
     /// <param name="value">The value.</param>
     /// <param name="rules">Attributes that the value must satisfy.</param>
     public static void Check(
