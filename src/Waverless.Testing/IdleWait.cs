@@ -87,7 +87,9 @@ internal sealed class IdleWait(TestSession session, Node node)
     }
 
     /// <summary>Throws if there are failed events that have not been reported yet.</summary>
-    /// <exception cref="FailedEventsException">There are such events.</exception>
+    /// <exception cref="FailedEventsException">
+    /// At least one failed event has not been reported yet.
+    /// </exception>
     public async Task ThrowIfFailedAsync(CancellationToken ct)
     {
         var failed = new List<DeadLetter>();

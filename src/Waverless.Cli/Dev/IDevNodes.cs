@@ -2,7 +2,7 @@ using Waverless.Cli.Nodes;
 
 namespace Waverless.Cli.Dev;
 
-/// <summary>The nodes that run the apps under development, one or several.</summary>
+/// <summary>One or more nodes that run the apps under development.</summary>
 internal interface IDevNodes : IAsyncDisposable
 {
     /// <summary>Base address for calls of functions.</summary>

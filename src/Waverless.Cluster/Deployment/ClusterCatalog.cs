@@ -65,8 +65,8 @@ internal sealed class ClusterCatalog(
     public ulong LatestOf(string app) => _latest.GetValueOrDefault(app);
 
     /// <summary>
-    /// Begins a trial of a version. Until <see cref="EndTrial"/> is called, this node not only
-    /// prepares the version, but also starts it.
+    /// Begins a trial start of an app version. Until <see cref="EndTrial"/> is called, this node also
+    /// starts the version when it prepares the version for a deployment.
     /// </summary>
     public StartTrial BeginTrial(string app, string hash) =>
         _trials.GetOrAdd((app, hash), _ => new StartTrial());
@@ -91,7 +91,9 @@ internal sealed class ClusterCatalog(
     /// </summary>
     public void GiveUp() => _caughtUp.TrySetResult();
 
-    /// <summary>Follows the catalog until the token is cancelled.</summary>
+    /// <summary>
+    /// Watches the cluster's catalog and applies its changes until the token is cancelled.
+    /// </summary>
     public Task RunAsync(CancellationToken ct) =>
         MetadataLoop.RunAsync(
             FollowAsync,

@@ -20,6 +20,7 @@ internal static class LoadCodec
     private const byte Draining = 1;
     private const int CountMax = 1_000_000;
 
+    /// <summary>Encodes a load report into a buffer.</summary>
     /// <returns>The number of bytes written. 0 if the report does not fit into the buffer.</returns>
     public static int Write(NodeLoad load, Span<byte> room)
     {

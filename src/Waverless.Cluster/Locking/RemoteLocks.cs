@@ -67,8 +67,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
                     holder.Record = answer.Reply.Record.ToByteArray();
                     holder.Token = PartitionCodec.Revision(answer.Reply.Token);
 
-                    // This node measures the lease from before it sent the request, so the lease
-                    // expires here no later than on the key's owner.
+                    // This node counts the lease from the time at which it sent the request, so the
+                    // lease expires here no later than on the node that owns the key.
                     holder.DeadlineMs = (asked + lease).ToUnixTimeMilliseconds();
                     return true;
                 case LockReply.Types.State.Waiting:
@@ -111,8 +111,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
     public async ValueTask ReleaseAsync(LockHolder holder, bool recordIsGone)
     {
-        // The release is retried after a connection failure. Otherwise other callers would wait until
-        // the lock's lease expires.
+        // The request to release the lock is retried after a connection failure. Otherwise, other
+        // callers would wait until the lock's lease expires.
         await home.AskAsync(
             holder.Name.Partition,
             ClusterMessages.LockRelease,

@@ -186,9 +186,9 @@ internal sealed class ClusterMoves
     }
 
     /// <summary>
-    /// Records that this node has left the cluster, once it has no shards and has been idle for a
-    /// while. The wait is needed because nodes that have not been notified yet can still send
-    /// invocations.
+    /// Waits until this node has no shards and has been idle for a while, then records that it has
+    /// left the cluster. The idle period is needed because other nodes can send invocations until
+    /// they are notified that this node is leaving.
     /// </summary>
     private async Task EndAsync()
     {

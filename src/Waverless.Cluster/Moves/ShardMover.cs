@@ -58,7 +58,7 @@ internal sealed class ShardMover(MoveParts parts)
 
     /// <summary>
     /// Selects all empty shards, but only one shard with data. If several shards with data moved
-    /// together, each would stay closed until all of them were copied.
+    /// together, each would reject writes until all of them were copied.
     /// </summary>
     private List<int> Choose(IEnumerable<int> shards)
     {

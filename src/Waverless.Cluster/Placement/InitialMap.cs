@@ -11,8 +11,7 @@ namespace Waverless.Cluster.Placement;
 internal static class InitialMap
 {
     /// <summary>
-    /// Distributes the shards over the workers of the cluster file with the straw2 algorithm of
-    /// CRUSH.
+    /// Distributes the shards over the worker nodes, using the straw2 algorithm of CRUSH.
     /// </summary>
     /// <exception cref="ArgumentException">There is no worker.</exception>
     public static PlacementMap Of(ImmutableArray<ClusterNode> nodes)

@@ -8,8 +8,8 @@ namespace Waverless.Functions;
 /// and return type.
 /// </summary>
 /// <remarks>
-/// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host
-/// code without a scope creates it with <c>new FunctionCaller(invoker)</c>.
+/// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host code
+/// without a scope passes <c>new FunctionCaller(invoker)</c> to the client's constructor.
 /// </remarks>
 /// <param name="functions">Class with <see cref="FunctionsAttribute"/>.</param>
 /// <seealso cref="FunctionCall{T}"/>

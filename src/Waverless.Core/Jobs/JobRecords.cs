@@ -20,7 +20,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     private readonly byte[] _secret = SecretOf(random);
     private long _count;
 
-    /// <summary>First characters of the keys of all jobs.</summary>
+    /// <summary>Prefix of the keys under which job statuses are stored.</summary>
     public static ReadOnlySpan<byte> Prefix => "job/"u8;
 
     public static byte[] StoreKeyOf(string key) => [.. Prefix, .. Encoding.UTF8.GetBytes(key)];

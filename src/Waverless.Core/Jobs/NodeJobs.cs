@@ -69,7 +69,8 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         {
             for (var pause = FirstPause; ; pause = Next(pause))
             {
-                // Only the node that runs the job reports its end, so the status is also polled.
+                // WhenChanged signals only for jobs that run on this node, so the status is also
+                // polled.
                 var changed = runs.WhenChanged(parsed);
                 var job = await FindAsync(id, ct);
                 if (job is null or { HasEnded: true })
@@ -82,8 +83,8 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         }
         finally
         {
-            // Remove the task that WhenChanged registered for the job. Other callers that await this
-            // task read the job's status and wait again.
+            // Complete and remove the task that WhenChanged registered for the job. This wakes other
+            // callers that await the same task. They read the job's status and then wait again.
             runs.Changed(parsed);
         }
 

@@ -91,7 +91,9 @@ public interface IKvStore
     /// Triggers functions as any deletion does. Backups and the history of invocations are not
     /// changed.
     /// </remarks>
-    /// <param name="key">The key. Its earlier values are also erased if it no longer exists.</param>
+    /// <param name="key">
+    /// The key. Its earlier values are erased even if the key no longer exists.
+    /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>The result of the deletion, or of the first commit that failed.</returns>
     ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default) =>

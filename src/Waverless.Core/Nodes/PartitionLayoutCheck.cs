@@ -72,8 +72,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Checks the data on other nodes for apps that this node has started with changed settings.
-    /// Called when the node can reach the cluster.
+    /// Checks the data that other nodes hold for each app whose partition settings changed when this
+    /// node started. Called when this node can reach the cluster.
     /// </summary>
     /// <param name="catalog">The deployed apps.</param>
     /// <param name="ct">Cancels the check.</param>
@@ -114,8 +114,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         var layout = PartitionLayout.Of(manifest);
         var kept = parts.Layouts.Find(manifest.Name);
 
-        // A cluster node also stores the layout of apps with one partition, because their data may
-        // be on another node.
+        // A cluster node stores the layout even if an app has only one partition, because the app's
+        // data may be on another node.
         if (kept is null ? IsInCluster || layout.Count > 1 : !kept.IsSameAs(layout))
         {
             parts.Layouts.Keep(manifest.Name, layout);

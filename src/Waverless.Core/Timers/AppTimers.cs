@@ -57,7 +57,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         var range = KvRange.Prefix(new KvKey(TimerKeys.All.ToArray()), limit);
         if (after is not null)
         {
-            // The key followed by a zero byte is the smallest key after it.
+            // Appending a zero byte to a key gives the next possible key in sort order.
             byte[] from = [.. TimerKeys.TimerOf(after.Timer.Name, after.IsDeclared), 0];
             range = range with { From = new KvKey(from) };
         }

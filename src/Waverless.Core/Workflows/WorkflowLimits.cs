@@ -18,7 +18,8 @@ internal static class WorkflowLimits
     public const int CompensationBytesMax = 1024 * 1024;
 
     /// <summary>
-    /// Size of the history in bytes at which events and long results are no longer recorded.
+    /// History size in bytes at which a workflow rejects new events and replaces long step results
+    /// with an error.
     /// </summary>
     public const int StoredBytesMax = 11 * 1024 * 1024;
 
@@ -46,12 +47,12 @@ internal static class WorkflowLimits
     public const int MessagesPerCommit = MessageLimits.MessagesMax / 2;
 
     /// <summary>
-    /// Number of writes that a workflow collects in one commit before it starts the next.
+    /// Number of writes that a workflow collects in one commit before it starts a new commit.
     /// </summary>
     public const int WritesPerCommit = 5_000;
 
     /// <summary>
-    /// Number of bytes that a workflow collects in one commit before it starts the next.
+    /// Number of bytes that a workflow collects in one commit before it starts a new commit.
     /// </summary>
     public const int BytesPerCommit = 4 * 1024 * 1024;
 

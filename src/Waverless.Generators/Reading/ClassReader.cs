@@ -91,8 +91,8 @@ internal sealed class ClassReader
     }
 
     /// <summary>
-    /// Returns the types of the JSON serializer context that a <c>[Functions]</c> attribute
-    /// specifies.
+    /// Returns the types that a JSON serializer context can serialize. The context is the one that
+    /// the <c>[Functions]</c> attribute specifies.
     /// </summary>
     public static JsonTypes JsonOf(AttributeData functions) =>
         JsonTypes.Of(

@@ -5,7 +5,9 @@ using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading;
 
-/// <summary>Adds the validation attributes of a parameter to its argument.</summary>
+/// <summary>
+/// Generates code that checks an argument against the validation attributes of its parameter.
+/// </summary>
 internal static class ParameterRules
 {
     private const string Rule = "System.ComponentModel.DataAnnotations.ValidationAttribute";

@@ -109,8 +109,8 @@ internal static class UnrecordedWaits
             return false;
         }
 
-        // If the reference is in a loop, check up to the end of the loop, because those statements run
-        // before the reference is reached again.
+        // If the variable is used inside a loop, search the whole loop for awaits and other uses. The
+        // rest of the loop body runs before the next iteration uses the variable again.
         var loop = variable
             .Ancestors()
             .LastOrDefault(one =>

@@ -61,8 +61,8 @@ internal sealed class ProcessCall(
     }
 
     /// <summary>
-    /// Signals that the waiting caller has resumed and will probably send its next call soon. Has
-    /// no effect before the answer has arrived or if this method was already called.
+    /// Notifies the connection that the code that awaited the answer has resumed. Has no effect
+    /// before the answer has arrived or if this method was already called.
     /// </summary>
     public void GoOn()
     {

@@ -9,7 +9,7 @@ namespace Waverless.Processes.Checkpoints;
 /// </summary>
 /// <param name="cluster">Storage that the nodes share.</param>
 /// <param name="app">Name of the app.</param>
-/// <param name="use">Key that is equal on all nodes that can use the same files.</param>
+/// <param name="use">Compatibility key. Nodes with the same key can use the same files.</param>
 /// <param name="folder">Folder with this node's start files.</param>
 /// <param name="version">Folder with the files of the app version.</param>
 /// <param name="log">Logger for received and rejected files.</param>
@@ -55,10 +55,10 @@ internal sealed class StartExchange(
         }
     }
 
-    /// <summary>Logs that the next start uses the downloaded files.</summary>
+    /// <summary>Logs that the app's next process will start with the downloaded files.</summary>
     public void Tell() => Log.StartFilesFetched(log, app);
 
-    /// <summary>Shares this node's files with the other nodes.</summary>
+    /// <summary>Shares the start files that this node has created with the other nodes.</summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public async Task OfferAsync(IStartFiles files, CancellationToken ct)
     {

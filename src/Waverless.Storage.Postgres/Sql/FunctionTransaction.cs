@@ -140,7 +140,7 @@ internal sealed class FunctionTransaction(
 
     /// <summary>
     /// Returns whether the database has certainly rolled back the transaction. A server that shuts
-    /// down ends the connection with a fatal error, but may have committed the transaction before.
+    /// down ends the connection with a fatal error, but may already have committed the transaction.
     /// </summary>
     private static bool IsRolledBack(PostgresException e) => e.InvariantSeverity == "ERROR";
 

@@ -99,7 +99,7 @@ internal sealed class CommitCheck(
             : null;
     }
 
-    /// <summary>Stores the parts of an operation that later checks need, such as a quota.</summary>
+    /// <summary>Remembers data from an operation, such as a quota, for later checks.</summary>
     private void Note(in CommitOperation o)
     {
         if (o.Tag == CommitTag.Quota)

@@ -14,7 +14,8 @@ namespace Waverless.Storage.Apply;
 internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
 {
     /// <summary>
-    /// For each counted record that the commit changes: whether the record exists afterwards.
+    /// For each timer or idempotency key that the commit changes: whether its record exists after the
+    /// commit.
     /// </summary>
     private readonly Dictionary<byte[], bool> _left = new(SpanKeyComparer.Instance);
 

@@ -14,13 +14,13 @@ internal static class FirstRevision
 {
     /// <summary>
     /// The first revision number is the time in milliseconds, shifted left by this many bits. This
-    /// reserves 1,024 numbers per millisecond. If a partition averages fewer than a million commits
-    /// per second, it cannot use a number that is assigned after a later restore. Until the year
+    /// reserves 1,024 numbers per millisecond. A partition that averages fewer than a million commits
+    /// per second therefore never reaches the number at which a later restore starts. Until the year
     /// 2298, the numbers stay below 2^53, so JavaScript represents them exactly.
     /// </summary>
     private const int NumbersPerMsBits = 10;
 
-    /// <summary>Store time of the commit that creates a partition.</summary>
+    /// <summary>Timestamp of the commit that creates a partition.</summary>
     public const long CreationTimeMs = 0;
 
     /// <summary>

@@ -20,7 +20,9 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
 
     /// <summary>Makes a backup.</summary>
     /// <param name="backup">Folder to create.</param>
-    /// <param name="beside">Additional folders to include, with their part names.</param>
+    /// <param name="beside">
+    /// Additional folders to include, each with the name that it gets in the backup.
+    /// </param>
     /// <param name="ct">Cancels the backup.</param>
     public async Task<BackupReport> RunAsync(
         string backup,

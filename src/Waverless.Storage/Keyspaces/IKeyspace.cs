@@ -41,6 +41,8 @@ internal interface IKeyspace : IKeyspaceView
     /// </summary>
     Task Closed { get; }
 
-    /// <summary>Returns the sizes of the keyspace.</summary>
+    /// <summary>
+    /// Returns the sizes of the table files, the write-ahead log and the writes in memory.
+    /// </summary>
     KeyspaceSizes Sizes();
 }

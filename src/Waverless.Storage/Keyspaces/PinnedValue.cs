@@ -18,7 +18,7 @@ internal readonly ref struct PinnedValue
         IsFound = true;
     }
 
-    /// <summary>Creates a value that the database keeps in memory until it is disposed.</summary>
+    /// <summary>Wraps bytes that the database keeps in memory until this object is disposed.</summary>
     public PinnedValue(ReadOnlySpan<byte> bytes, RocksDatabase database, nint handle)
         : this(bytes) => (_database, _handle) = (database, handle);
 

@@ -287,8 +287,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Removes and returns the waiting groups. If there are none, returns null and, if
-    /// <paramref name="mayEnd"/> is true, marks the queue as idle.
+    /// Removes and returns the waiting commit groups. Returns null if there are none. In that case,
+    /// the queue is marked as idle if <paramref name="mayEnd"/> is true.
     /// </summary>
     private List<LoggedGroup>? Take(bool mayEnd)
     {

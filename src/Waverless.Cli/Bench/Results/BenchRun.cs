@@ -39,8 +39,8 @@ internal sealed record BenchRun
     public RunCost? Cost { get; init; }
 
     /// <summary>
-    /// 1 / (cost of 1,000 calls × mean latency in seconds). Null if no call succeeded or the cost
-    /// is unknown.
+    /// Cost-performance score: 1 / (cost of 1,000 calls × mean latency in seconds). Null if no call
+    /// succeeded or the cost is unknown.
     /// </summary>
     public double? CostPerformance { get; init; }
 

@@ -6,6 +6,6 @@ internal enum NetworkKind
     /// <summary>Network namespaces and Linux traffic control.</summary>
     Tc,
 
-    /// <summary>A relay in the process of the tool.</summary>
+    /// <summary>A relay that runs in the CLI process and delays the traffic.</summary>
     Relay,
 }

@@ -2,7 +2,7 @@ namespace Waverless.Cluster.Membership;
 
 /// <summary>
 /// The health of a node as reported in a membership update. If two updates have the same incarnation
-/// number, the one with the higher value wins. The values are part of the wire format.
+/// number, the update with the higher enum value wins. The values are part of the wire format.
 /// </summary>
 internal enum MemberHealth
 {

@@ -146,9 +146,9 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the record of a node. Returns false if the outcome is unknown, or if this record or
-    /// the record of the node <paramref name="other"/> has changed since it was read. The caller must
-    /// then read the record again.
+    /// Replaces the record of a node. Returns false if the outcome is unknown, or if the stored
+    /// record has changed since it was read. Also returns false if the record of the node in
+    /// <paramref name="other"/> has changed. The caller must then read the records again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> PutMemberAsync(

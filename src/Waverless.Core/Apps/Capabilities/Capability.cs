@@ -26,7 +26,10 @@ internal sealed class Capability(KeyPatternGrant grant, ImmutableArray<AppShare>
     /// </summary>
     public bool IsOf(ReadOnlySpan<byte> other) => other.SequenceEqual(_app);
 
-    /// <summary>Returns the operations that are allowed for a key of the pattern's app.</summary>
+    /// <summary>
+    /// Returns the operations that this permission allows for a key. The key must belong to the app
+    /// that the key pattern refers to.
+    /// </summary>
     public KeyOperations AllowedFor(ReadOnlySpan<byte> key)
     {
         if (!Grant.Pattern.Matches(key))

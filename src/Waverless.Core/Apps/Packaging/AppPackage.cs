@@ -20,9 +20,9 @@ public sealed record AppPackage(
     public const string FilesFolder = "files/";
 
     /// <summary>
-    /// Whether an earlier run of the host may have accepted this package, because it comes from the
-    /// node's store or from a folder in the host's configuration. For such packages, settings
-    /// without effect are logged as warnings. A new deployment with such settings is rejected.
+    /// Whether the package comes from the node's store or from a folder in the host's configuration,
+    /// so an earlier run of the host may have accepted it. If true, settings that have no effect are
+    /// logged as warnings. If false, these settings cause the package to be rejected.
     /// </summary>
     internal bool IsRestored { get; init; }
 

@@ -45,7 +45,7 @@ internal sealed class KeyPartitioner
         PartitionOfValue(System.Text.Encoding.UTF8.GetBytes(value));
 
     /// <summary>
-    /// Returns the partition for a value of the placeholder by which keys are partitioned.
+    /// Returns the partition of all keys in which the partitioning placeholder has the given value.
     /// </summary>
     public int PartitionOfValue(ReadOnlySpan<byte> value)
     {

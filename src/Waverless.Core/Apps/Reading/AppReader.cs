@@ -12,8 +12,8 @@ internal sealed class AppReader
     private AppReader(ManifestContext context) => _context = context;
 
     /// <summary>
-    /// Reads an app. The body contains either the functions, or settings and the functions under
-    /// <c>fns</c>.
+    /// Reads an app. <paramref name="body"/> either lists the functions directly, or contains app
+    /// settings and lists the functions under <c>fns</c>.
     /// </summary>
     public static AppManifest Read(string name, YamlNode place, YamlNode body, ErrorList errors)
     {

@@ -92,8 +92,9 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                     [
                         .. prefix.Written,
                         .. limit.Value.AsSpan(0, limit.Value.Length - 1),
-                        // The last byte places the bound: End sorts before all index entries that equal
-                        // the limit, and End + 1 sorts after them.
+                        // The last byte decides where the range boundary lies. With End, the boundary
+                        // is before all index entries that equal the compared value. With End + 1, it
+                        // is after them.
                         isAfter ? (byte)(IndexValue.End + 1) : IndexValue.End,
                     ]
             );

@@ -8,7 +8,7 @@ namespace Waverless.Events;
 /// <summary>Reads and updates the event records in the store.</summary>
 /// <param name="engine">The store.</param>
 /// <param name="catalog">Deployed apps. Commits contain the version of the catalog.</param>
-/// <param name="tasks">Provides the time of the commits.</param>
+/// <param name="tasks">Provides the clock for the timestamps of commits.</param>
 /// <param name="logger">Logs failed updates.</param>
 /// <param name="mayHaveRun">
 /// Whether an event that is still stored may already have been processed on another node.

@@ -7,11 +7,11 @@ namespace Waverless.Events;
 /// <summary>Creates the invocations that run events.</summary>
 internal static class EventInvocation
 {
-    /// <summary>Creates the invocation for an event or a window of events.</summary>
+    /// <summary>Creates the invocation for an event or a batch of events.</summary>
     /// <param name="runner">Runner that provides the invocation id.</param>
     /// <param name="function">Function to run.</param>
     /// <param name="home">Partition of the event.</param>
-    /// <param name="pending">The event, or the first event of the window.</param>
+    /// <param name="pending">The event, or the first event of the batch.</param>
     /// <param name="deadline">Deadline of the invocation.</param>
     /// <param name="window">Events that share the invocation. Null if the event runs alone.</param>
     public static Invocation Of(

@@ -34,7 +34,7 @@ internal sealed record EventParts
     /// <summary>Observer that is notified of committed events. Null if there is none.</summary>
     public IInvocationObserver? Observer { get; init; }
 
-    /// <summary>Starts the lanes that have events to run.</summary>
+    /// <summary>Starts the per-function event queues (lanes) that have events to run.</summary>
     public required LaneSwitch Switch { get; init; }
 
     /// <summary>Events that wait for a retry.</summary>

@@ -28,7 +28,8 @@ internal sealed class EventRunner(
 )
 {
     /// <summary>
-    /// Runs an event. If a waiter is given, the whole run stays on the calling thread.
+    /// Runs an event. If <paramref name="waiter"/> is not null, the whole run stays on the calling
+    /// thread.
     /// </summary>
     public async ValueTask RunAsync(FunctionLane lane, PendingEvent pending, ThreadWaiter? waiter)
     {
@@ -49,7 +50,8 @@ internal sealed class EventRunner(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // The lane must continue after any exception. Without an outcome, the event runs again.
+            // No exception may stop the processing of other events. A null outcome makes this event
+            // run again.
             Log.RunFailed(parts.Logger, failure, function.Address, pending.Id);
             outcome = null;
         }
@@ -71,8 +73,8 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            // Only the first event of each ordering key is handled here. The others are returned to
-            // the lane.
+            // Only the first event of each ordering key is handled here. The other events go back to
+            // the function's queue.
             foreach (var group in WindowGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);
@@ -187,8 +189,8 @@ internal sealed class EventRunner(
     {
         if (!function.Statistics.IsQuick)
         {
-            // This function may run for a long time, so write the pending completions of earlier events
-            // now. For a quick function, they are written as part of the function's own commit.
+            // This function may run for a long time, so write the pending completions of earlier
+            // events now. A quick function writes these completions as part of its own commit.
             lane.Inbox.StartFlush();
         }
 
@@ -272,8 +274,8 @@ internal sealed class EventRunner(
             await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Ends);
             if (lane.Inbox.Ownership.IsOver)
             {
-                // Ownership of the partition ended during the wait, so the event's commit may have been
-                // lost.
+                // This node lost the partition while waiting for the event's commit to become
+                // durable, so that commit may have been lost.
                 throw new OperationCanceledException();
             }
         }

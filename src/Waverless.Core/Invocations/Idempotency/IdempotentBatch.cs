@@ -6,11 +6,12 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>Commits batches of host code that have an idempotency key.</summary>
+/// <summary>Commits batches that host code submits with an idempotency key.</summary>
 internal static class IdempotentBatch
 {
     /// <summary>
-    /// Commits a batch, or returns the result of the first commit with the same key.
+    /// Commits a batch. If its idempotency key was already used, returns the result of the first
+    /// commit instead.
     /// </summary>
     /// <param name="commits">The commit pipeline.</param>
     /// <param name="app">App whose keys are written.</param>

@@ -94,8 +94,8 @@ internal sealed class BlobCollector : IDisposable
     }
 
     /// <summary>
-    /// Requests a check of a partition that this node has taken over, or that already existed when
-    /// the node started.
+    /// Requests a check for unused blobs in a partition that this node has taken over, or that
+    /// already existed when the node started.
     /// </summary>
     public void Arrived(PartitionId partition)
     {
@@ -129,7 +129,7 @@ internal sealed class BlobCollector : IDisposable
 
     public void Dispose() => Leases?.Dispose();
 
-    /// <summary>Requests a check of a partition.</summary>
+    /// <summary>Requests a check for unused blobs in a partition.</summary>
     private void Signal(PartitionId partition)
     {
         if (_states.AddOrUpdate(partition, 1, static (_, state) => state + 1) == 1)
@@ -138,7 +138,7 @@ internal sealed class BlobCollector : IDisposable
         }
     }
 
-    /// <summary>Requests a check of all partitions.</summary>
+    /// <summary>Requests a check for unused blobs in all partitions.</summary>
     public void SignalAll()
     {
         var partitions = _engine
@@ -234,7 +234,8 @@ internal sealed class BlobCollector : IDisposable
         var result = await _commits.CommitAsync(partition, commit, CancellationToken.None);
         if (result.Status == CommitStatus.ConditionFailed)
         {
-            // The key has changed in the meantime, and that change has requested another check.
+            // The key has changed in the meantime. That change triggers another check for unused
+            // blobs.
             return;
         }
 

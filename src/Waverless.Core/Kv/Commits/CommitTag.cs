@@ -61,11 +61,13 @@ public enum CommitTag : byte
     /// </summary>
     DeleteIfRevision = 18,
 
-    /// <summary>Writes a value that expires at a given store time in Unix milliseconds.</summary>
+    /// <summary>
+    /// Writes a value that expires at a given time on the store's clock, in Unix milliseconds.
+    /// </summary>
     PutUntil = 19,
 
     /// <summary>
-    /// Writes a value that expires after a number of milliseconds, measured in store time.
+    /// Writes a value that expires after a number of milliseconds, measured by the store's clock.
     /// </summary>
     PutFor = 20,
 
@@ -88,7 +90,8 @@ public enum CommitTag : byte
     Complete = 48,
 
     /// <summary>
-    /// Replaces the record of an event that must run again, and moves the record to its due time.
+    /// Replaces the record of an event that must run again, and schedules the event for its new due
+    /// time.
     /// </summary>
     Reschedule = 49,
 
@@ -143,8 +146,8 @@ public enum EventCondition : byte
     KeyExpired = 4,
 
     /// <summary>
-    /// The event is stored only if its idempotency record does not exist in the partition in which
-    /// the function runs. The store then writes the record with an expiry time.
+    /// The event is stored only if the target function's partition has no idempotency record for the
+    /// event. The store then writes that record with an expiry time.
     /// </summary>
     RecordWasAbsent = 5,
 }

@@ -71,9 +71,10 @@ public interface IStorageEngine : IAsyncDisposable
     ValueTask<IReadSnapshot> SnapshotAsync(PartitionId p, ReadOptions how, CancellationToken ct);
 
     /// <summary>
-    /// Returns entries from a partition's list of expiring keys that fall within a span of store time,
-    /// ordered by expiry time. The result includes entries whose values have since been replaced. The
-    /// caller must call <see cref="Commit.Expire"/> for these entries too, to remove them from the list.
+    /// Reads a partition's list of expiring keys. Returns the entries that expire within a time span
+    /// on the store's clock, ordered by expiry time. The result includes entries whose values have
+    /// since been replaced. The caller must call <see cref="Commit.Expire"/> for these entries too,
+    /// to remove them from the list.
     /// </summary>
     /// <param name="p">The partition.</param>
     /// <param name="fromMs">

@@ -35,8 +35,8 @@ internal interface ISharedTransaction
 
 /// <summary>The reason why the database has rolled back a transaction.</summary>
 /// <param name="Status">
-/// Status of the invocation. The function runs again at once if it is
-/// <see cref="InvocationStatus.Conflict"/>.
+/// Status of the invocation. If the status is <see cref="InvocationStatus.Conflict"/>, the function
+/// runs again at once.
 /// </param>
 /// <param name="Reason">Error message for users.</param>
 internal sealed record TransactionFailure(InvocationStatus Status, string Reason);

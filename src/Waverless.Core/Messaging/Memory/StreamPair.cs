@@ -41,7 +41,7 @@ internal sealed class StreamPair
         }
     }
 
-    /// <summary>Ends both directions.</summary>
+    /// <summary>Aborts the stream in both directions.</summary>
     public void Abort(NodeId at, TransportErrorCode code) =>
         Abort(
             new TransportStreamException(

@@ -1,8 +1,8 @@
 namespace Waverless.Scheduling.Characters;
 
 /// <summary>
-/// Records how often a function triggers another function, and the time from its start to the
-/// trigger.
+/// Records how often a function triggers another function, and how long after the start of the first
+/// function the trigger occurs.
 /// </summary>
 /// <param name="target">The hash of the triggered function.</param>
 /// <param name="app">The hash of the app of the triggered function.</param>

@@ -3,9 +3,9 @@ using Waverless.Binary;
 namespace Waverless.Scheduling.Characters;
 
 /// <summary>
-/// Counts values during invocations, until they are added to a histogram and sent to other nodes.
-/// Recording is one increment without a lock. If two threads record at once, a value can be lost,
-/// which has no noticeable effect.
+/// Buffers the measurements of invocations as bucket counts, until the counts are added to a
+/// histogram and sent to other nodes. Recording is one increment without a lock. If two threads
+/// record at once, a measurement can be lost, which has no noticeable effect.
 /// </summary>
 internal sealed class Tally
 {

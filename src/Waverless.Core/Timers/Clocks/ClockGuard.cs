@@ -59,7 +59,8 @@ internal sealed class ClockGuard : IDisposable
 
     /// <summary>
     /// Records which partitions were written while the clock was ahead. Call this before any other
-    /// commit, because a commit resets the partition's store time, which this check reads.
+    /// commit. The check reads the time of each partition's newest commit, and a new commit would
+    /// replace that time.
     /// </summary>
     /// <exception cref="StorageException">The store has failed.</exception>
     public async Task OpenAsync(CancellationToken ct)
@@ -116,6 +117,10 @@ internal sealed class ClockGuard : IDisposable
     /// <summary>Rounds to whole seconds for the log.</summary>
     private static TimeSpan ToSeconds(long ms) => TimeSpan.FromSeconds((ms + 500) / 1_000);
 
+    /// <summary>
+    /// Stores a record in a partition that marks the partition as written while the clock was ahead.
+    /// Does nothing if no commit of the partition has a time in the future.
+    /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="clockMs">
     /// Clock time before the clock was set back, in Unix milliseconds. 0 if unknown.

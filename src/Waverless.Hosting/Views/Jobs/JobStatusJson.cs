@@ -4,7 +4,7 @@ using Waverless.Jobs;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Writes the status of jobs as JSON for users.</summary>
+/// <summary>Writes the status of jobs as JSON for API responses.</summary>
 internal static class JobStatusJson
 {
     /// <summary>Returns the name of a state, such as <c>waiting</c>.</summary>

@@ -114,7 +114,8 @@ internal sealed partial record YamlMistake(int Line, int Column, string Message,
     }
 
     /// <summary>
-    /// Replaces quoted text and comments with spaces, so that column numbers do not change.
+    /// Removes quoted text and comments from a line. Each removed character becomes a space, so that
+    /// column numbers do not change.
     /// </summary>
     private static string WithoutQuotes(string line) =>
         Quoted().Replace(line, match => new string(' ', match.Length));

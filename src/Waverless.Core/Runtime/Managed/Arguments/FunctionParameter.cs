@@ -49,6 +49,6 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
         ];
     }
 
-    /// <summary>Returns the name and type for messages.</summary>
+    /// <summary>Returns the parameter's name and type for use in error messages.</summary>
     public override string ToString() => $"'{Declaration.Name}' ({TypeText.Of(Type)})";
 }
