@@ -156,7 +156,7 @@ internal sealed class IdleWait(TestSession session, Node node)
                 ? $"These functions are running: {string.Join(", ", functions)}."
                 : "No function is running, but the node is still processing events.";
         var advice = session.Clock.HasFunctionTimer
-            ? " A function waits for time to pass. Start it without await, and call AdvanceAsync."
+            ? " A function is waiting for the test clock. Call it without await, then call AdvanceAsync."
             : "";
         return new TimeoutException(
             $"The node is still busy after {Limit.TotalSeconds} s. {running}{advice} The setting "

@@ -24,7 +24,7 @@ internal static partial class Log
     [LoggerMessage(
         1002,
         LogLevel.Warning,
-        "Version {Hash} of {App} was deployed before it was warm. Its first calls may be slow."
+        "Version {Hash} of {App} was deployed before its warm-up finished. Its first calls may be slow."
     )]
     public static partial void NotWarm(ILogger logger, Exception failure, string app, string hash);
 

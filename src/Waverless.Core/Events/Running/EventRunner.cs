@@ -349,7 +349,7 @@ internal sealed class EventRunner(
         new(
             InvocationResult.Fail(
                 InvocationStatus.Cancelled,
-                $"The job of '{function.Address}' was cancelled."
+                $"The job that runs '{function.Address}' was cancelled."
             ),
             false
         );
