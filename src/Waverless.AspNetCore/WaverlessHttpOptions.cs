@@ -12,8 +12,9 @@ public sealed class WaverlessHttpOptions
     internal const long UploadBytesDefault = 128L << 20;
 
     /// <summary>
-    /// Whether Waverless answers every path that the host does not serve, with a 404 problem for
-    /// unknown apps. If false, requests for unknown apps reach the host's fallbacks.
+    /// Whether Waverless handles every path that the host does not serve. If true, requests for
+    /// unknown apps get status 404 with problem details. If false, they reach the host's fallback
+    /// routes.
     /// </summary>
     /// <value>Default: false.</value>
     public bool OwnsRoot { get; set; }
@@ -48,7 +49,8 @@ public sealed class WaverlessHttpOptions
     public string? FunctionPolicy { get; set; }
 
     /// <summary>
-    /// Authorization policy of the host whose users can read <c>/metrics</c> without a key.
+    /// Name of one of the host's authorization policies. Users who satisfy this policy can read
+    /// <c>/metrics</c> without an API key.
     /// </summary>
     /// <value>Default: null.</value>
     public string? MetricsPolicy { get; set; }
@@ -87,7 +89,7 @@ public sealed class WaverlessHttpOptions
 
     /// <summary>
     /// Whether <c>/metrics</c> can be read without authorization. If false, a client on another
-    /// machine needs an API key or a user with a suitable policy.
+    /// machine must send an API key or sign in as a user who satisfies a suitable policy.
     /// </summary>
     /// <value>Default: false.</value>
     public bool AllowAnonymousMetrics { get; set; }

@@ -26,8 +26,8 @@ using ViewRequest = Waverless.Cluster.Messages.Wire.ViewRequest;
 namespace Waverless.Cluster;
 
 /// <summary>
-/// The membership of a node in its cluster: serves the requests of other nodes, moves partitions,
-/// and follows the deployments of the cluster.
+/// Represents this node in its cluster. Serves the requests of other nodes, moves partitions, and
+/// applies the cluster's deployments to this node.
 /// </summary>
 internal sealed class ClusterMember : IClusterMember
 {
@@ -92,16 +92,14 @@ internal sealed class ClusterMember : IClusterMember
     IDeadLetters IClusterMember.DeadLetters => DeadLetters;
 
     /// <summary>
-    /// The apps that are deployed on the cluster. Null if the node does not follow the catalog.
+    /// The apps that are deployed on the cluster. Null until <see cref="Follow"/> is called.
     /// </summary>
     public ClusterCatalog? Catalog { get; private set; }
 
-    /// <summary>Deploys apps to all nodes. Null if the node does not follow the catalog.</summary>
+    /// <summary>Deploys apps to all nodes. Null until <see cref="Follow"/> is called.</summary>
     public ClusterDeployer? Deployer { get; private set; }
 
-    /// <summary>
-    /// Pauses the triggers of all nodes. Null if the node does not follow the catalog.
-    /// </summary>
+    /// <summary>Pauses the triggers of all nodes. Null until <see cref="Follow"/> is called.</summary>
     public ClusterTriggerSwitch? Triggers { get; private set; }
 
     /// <summary>
@@ -281,8 +279,8 @@ internal sealed class ClusterMember : IClusterMember
             );
 
     /// <summary>
-    /// Creates the service that moves partitions according to the cluster's map. Null if partitions
-    /// do not move.
+    /// Creates the service that moves partitions according to the cluster's placement map. Returns
+    /// null if partitions do not move.
     /// </summary>
     private ClusterMoves? CreateMoves()
     {

@@ -33,9 +33,7 @@ internal sealed record ClusterParts : IClusterConnector
     /// </summary>
     public bool HasJoined { get; init; }
 
-    /// <summary>
-    /// Whether partitions move according to the cluster's map when nodes join and leave.
-    /// </summary>
+    /// <summary>Whether partitions move between nodes when nodes join and leave the cluster.</summary>
     public bool MovesPartitions { get; init; }
 
     /// <summary>

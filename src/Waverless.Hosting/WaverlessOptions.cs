@@ -19,8 +19,7 @@ public sealed class WaverlessOptions
 
     /// <summary>
     /// Folder for data, deployed packages and compiled code. A relative path starts at the host's
-    /// content root. Null keeps everything in memory, so that all data is lost when the process
-    /// ends.
+    /// content root. If null, everything is kept in memory and is lost when the process ends.
     /// </summary>
     /// <value>
     /// Default: <c>waverless-data</c>. In the test host of ASP.NET Core, the default is null.
@@ -34,8 +33,8 @@ public sealed class WaverlessOptions
     public StorageDurability Durability { get; set; } = StorageDurability.Process;
 
     /// <summary>
-    /// Time that running invocations get to finish when the host stops. They are cancelled after
-    /// it.
+    /// Time that running invocations get to finish when the host stops. Invocations that take longer
+    /// are cancelled.
     /// </summary>
     /// <value>Default: 10 s. From 0 s to 1 h.</value>
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
@@ -48,17 +47,17 @@ public sealed class WaverlessOptions
     public long BacklogMax { get; set; } = 100_000;
 
     /// <summary>
-    /// Number of timers in a partition at which host code can create no more timers and gets the
-    /// error <c>Overloaded</c>. The limit for functions is ten times this number. At that limit,
-    /// functions get the error <c>StorageFull</c>.
+    /// Maximum number of timers in a partition. At this limit, host code that creates a timer gets
+    /// the error <c>Overloaded</c>. Functions can create timers up to ten times this limit, and then
+    /// get the error <c>StorageFull</c>.
     /// </summary>
     /// <value>Default: 1,000,000. From 1 to 1,000,000,000.</value>
     public long TimersMax { get; set; } = 1_000_000;
 
     /// <summary>
-    /// Number of delayed messages in a partition at which host code can send no more delayed
-    /// messages and gets the error <c>Overloaded</c>. The limit for functions is ten times this
-    /// number. At that limit, functions get the error <c>StorageFull</c>.
+    /// Maximum number of delayed messages in a partition. At this limit, host code that sends a
+    /// delayed message gets the error <c>Overloaded</c>. Functions can send delayed messages up to
+    /// ten times this limit, and then get the error <c>StorageFull</c>.
     /// </summary>
     /// <value>Default: 1,000,000. From 1 to 1,000,000,000.</value>
     public long DelayedMessagesMax { get; set; } = 1_000_000;
@@ -70,16 +69,15 @@ public sealed class WaverlessOptions
     /// <value>Default: null, no limit. At least 0.</value>
     public long? AppBytesMax { get; set; }
 
-    /// <summary>
-    /// Maximum number of an app's keys, unless the app's manifest sets another limit.
-    /// </summary>
+    /// <summary>Maximum number of keys per app, unless the app's manifest sets another limit.</summary>
     /// <value>Default: null, no limit. At least 0.</value>
     public long? AppKeysMax { get; set; }
 
     /// <summary>
     /// Number of attempts to process an event before the event becomes a dead letter, unless the
-    /// function sets another number. The delay between attempts doubles from 100 ms up to 5 min,
-    /// and half of each delay is random. The default number of attempts covers an outage of 5 min.
+    /// function sets another number. The delay between attempts doubles from 100 ms up to 5 min. Each
+    /// delay is randomly shortened by up to half. The default number of attempts covers an outage of
+    /// 5 min.
     /// </summary>
     /// <value>Default: 14. From 1 to 100.</value>
     public int AttemptsMax { get; set; } = 14;

@@ -81,8 +81,8 @@ public static class WaverlessServiceCollectionExtensions
             .Single();
 
     /// <summary>
-    /// Adds the services of the package Waverless.AspNetCore if the host contains it. That package
-    /// references this one, so its method is found by name.
+    /// Adds the services of the package Waverless.AspNetCore if the host uses that package. The call
+    /// uses reflection, because a direct reference to Waverless.AspNetCore would be circular.
     /// </summary>
     private static void AddWeb(IServiceCollection services) =>
         Type.GetType("Waverless.AspNetCore.Functions.AccessAnswer, Waverless.AspNetCore")

@@ -70,7 +70,7 @@ public sealed record TransportLimits
     public TimeSpan BackoffLongest { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Number of request channels per node. The next channel is used while the previous ones are
+    /// Number of request channels per node. A channel is used only while all channels before it are
     /// full.
     /// </summary>
     /// <value>Default: 2.</value>

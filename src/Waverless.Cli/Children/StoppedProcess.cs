@@ -9,7 +9,8 @@ namespace Waverless.Cli.Children;
 /// </summary>
 internal sealed class StoppedProcess : IAsyncDisposable
 {
-    // The shell ignores Ctrl+C, which the terminal sends to all processes.
+    // The helper shell must ignore Ctrl+C, because the terminal sends that signal to child processes
+    // too.
     private const string Watch =
         "trap '' INT TERM HUP; kill -STOP \"$0\"; echo; read -r _; kill -CONT \"$0\"";
 

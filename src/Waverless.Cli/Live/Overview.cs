@@ -34,7 +34,8 @@ internal static class Overview
             var where =
                 concern.Text("function") ?? concern.Text("app") ?? $"node {concern.Text("node")}";
             var text = concern.Text("text") ?? "";
-            // Some messages already begin with the name that is printed before them.
+            // Some messages begin with the name of their function, app or node. Do not print the name
+            // twice.
             text = text.StartsWith($"{where} ", StringComparison.OrdinalIgnoreCase)
                 ? text[(where.Length + 1)..]
                 : text;

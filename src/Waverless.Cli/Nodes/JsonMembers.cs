@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Waverless.Cli.Nodes;
 
 /// <summary>
-/// Reads members of JSON responses. A missing member, or one of an unexpected type, is null or
-/// empty, so that the tool also works with older and newer nodes.
+/// Reads members of JSON responses. The methods return null or an empty result if a member is missing
+/// or has an unexpected type, so that the tool also works with older and newer nodes.
 /// </summary>
 internal static class JsonMembers
 {

@@ -1,6 +1,6 @@
 namespace Waverless.Cli.Terminals;
 
-/// <summary>The input, output and environment of the tool. Tests replace it.</summary>
+/// <summary>The input, output and environment of the tool. Tests supply their own instance.</summary>
 internal sealed record Terminal
 {
     private const int WidthWhenUnknown = 120;
@@ -23,7 +23,7 @@ internal sealed record Terminal
     /// <summary>Whether the input comes from a file or another program.</summary>
     public bool HasInput { get; init; }
 
-    /// <summary>Cancelled when the reader of the output has closed it.</summary>
+    /// <summary>Cancelled when the program that reads the tool's output has closed the pipe.</summary>
     public CancellationToken OutputClosed { get; init; }
 
     /// <summary>Width of the terminal, in columns.</summary>

@@ -38,8 +38,9 @@ internal static class CatalogKeys
     public const string AckPrefix = "ack/";
 
     /// <summary>
-    /// Returns the key of a node's acknowledgement for one phase of a deployment. It contains the
-    /// number of the deployment and not the version, because a version can be deployed again.
+    /// Returns the key of a node's acknowledgement for one phase of a deployment. The key contains
+    /// the deployment number instead of the app version, because a version can be deployed more than
+    /// once.
     /// </summary>
     public static string AckOf(string app, ulong deployment, DeployPhase phase, NodeId node) =>
         $"{AckPrefix}{app}/{deployment}/{phase}/{node}";

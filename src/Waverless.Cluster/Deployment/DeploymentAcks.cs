@@ -40,7 +40,8 @@ internal sealed class DeploymentAcks
         CancellationToken ct
     )
     {
-        // Checks periodically, because the expected nodes can change too.
+        // Also check periodically, because the set of expected nodes can change without a new
+        // acknowledgement.
         var began = time.GetTimestamp();
         await using var look = time.CreateTimer(
             static state => ((DeploymentAcks)state!).Wake(),

@@ -4,8 +4,8 @@ using Waverless.Kv.Logs;
 namespace Waverless.Cluster.Leases;
 
 /// <summary>
-/// The database that all nodes of a cluster share, and this node's lease. Nodes with such a
-/// database need no durable disk.
+/// Provides access to the database that all nodes of a cluster share, and holds this node's lease.
+/// Nodes that use a shared database need no durable disk.
 /// </summary>
 internal sealed class ClusterDatabase
 {

@@ -19,14 +19,14 @@ internal sealed class ShardLeases
     private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Time without a renewal after which a node receives no more shards, although it does not
-    /// count as lost yet.
+    /// A node that has not renewed its lease for this long is not assigned any new shards. The node
+    /// does not count as lost yet.
     /// </summary>
     private static readonly TimeSpan DoubtfulAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Maximum time that the lease renewal loop waits for any other database operation. A node that
-    /// has failed during a transaction can block these operations.
+    /// Maximum time that the lease renewal loop waits for a database operation other than the renewal
+    /// itself. A node that has failed during a transaction can block these operations.
     /// </summary>
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(2);
 
@@ -187,8 +187,8 @@ internal sealed class ShardLeases
         _renewed = received;
         Learn(view);
 
-        // Extend the lease only now that Learn has stopped serving the shards that this node has
-        // lost.
+        // Extend the lease only after the call to Learn, which stops serving the shards that this
+        // node no longer owns.
         lease.Extend(sent);
         var lost = _lost.Find(view.Nodes, sent, received);
         await ReassignAsync(view, lost);
@@ -264,7 +264,8 @@ internal sealed class ShardLeases
         var nodes = Candidates(view).Where(node => !gone.Contains(node.Id)).ToList();
         if (nodes.Count == 0)
         {
-            // No node is ready, as when the whole cluster starts. This node takes the shards for now.
+            // No node is ready, for example because the whole cluster is starting. This node
+            // temporarily takes all shards that need an owner.
             nodes = [view.Nodes.First(node => node.Id == _owners.Self).Node];
         }
 

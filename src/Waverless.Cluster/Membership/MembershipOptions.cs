@@ -36,7 +36,9 @@ internal sealed record MembershipOptions
     /// </summary>
     public int SuspicionSharers { get; init; } = 3;
 
-    /// <summary>Interval at which updates are sent in addition to those in probes.</summary>
+    /// <summary>
+    /// Interval between gossip messages, which carry membership updates. Probes carry updates too.
+    /// </summary>
     public TimeSpan GossipPeriod { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Number of nodes to which updates are sent in each <see cref="GossipPeriod"/>.</summary>

@@ -27,8 +27,8 @@ internal static class OwnerRequestLimits
     public static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>
-    /// Timeout for connecting in one attempt. It is shorter than <see cref="ReachTimeout"/>, so
-    /// that a call that may run on several nodes does not wait for one that hangs.
+    /// Timeout for one attempt to connect. It is shorter than <see cref="ReachTimeout"/>, so that a
+    /// call that can also run on another node does not keep waiting for an unresponsive node.
     /// </summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);
 }

@@ -68,8 +68,8 @@ public sealed class Invocation
     internal bool IsOfEvent => Event is not null || Window is not null;
 
     /// <summary>
-    /// The current attempt of the job. Null if the invocation is not a job, or if the job belongs to
-    /// another node.
+    /// Current attempt of the job that this invocation runs. Null if the invocation does not run a
+    /// job, or if the job belongs to another node.
     /// </summary>
     internal JobRun? Run { get; init; }
 

@@ -11,13 +11,13 @@ namespace Waverless.Jobs;
 public static class JobsExtensions
 {
     /// <summary>Enqueues a job whose payload is UTF-8 text, and returns its id.</summary>
-    /// <param name="jobs">The service.</param>
+    /// <param name="jobs">The job service.</param>
     /// <param name="function">Function to run, as <c>app/function</c>.</param>
     /// <param name="text">Payload of the function.</param>
     /// <param name="options">
     /// Delay, order and continuation. Null to run the job as soon as possible.
     /// </param>
-    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <param name="ct">Cancels the call if the commit has not started yet.</param>
     /// <exception cref="ArgumentException">An address, a key or the delay is invalid.</exception>
     /// <exception cref="KvWriteException">The job was rejected.</exception>
     public static ValueTask<string> EnqueueTextAsync(
@@ -34,14 +34,14 @@ public static class JobsExtensions
 
     /// <summary>Enqueues a job whose payload is JSON, and returns its id.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
-    /// <param name="jobs">The service.</param>
+    /// <param name="jobs">The job service.</param>
     /// <param name="function">Function to run, as <c>app/function</c>.</param>
     /// <param name="value">Value to serialize.</param>
     /// <param name="type">JSON metadata of the type.</param>
     /// <param name="options">
     /// Delay, order and continuation. Null to run the job as soon as possible.
     /// </param>
-    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <param name="ct">Cancels the call if the commit has not started yet.</param>
     /// <exception cref="ArgumentException">An address, a key or the delay is invalid.</exception>
     /// <exception cref="KvWriteException">The job was rejected.</exception>
     public static ValueTask<string> EnqueueJsonAsync<T>(

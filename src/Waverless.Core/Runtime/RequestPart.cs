@@ -7,8 +7,8 @@ public enum RequestPart
     Query,
 
     /// <summary>
-    /// The route. If the request was sent to <c>/{app}/{function}</c>, the values come from the
-    /// query string.
+    /// The route parameters. If the request was sent to <c>/{app}/{function}</c>, the query string
+    /// supplies these parameters.
     /// </summary>
     Route,
 

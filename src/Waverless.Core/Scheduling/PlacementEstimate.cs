@@ -48,9 +48,9 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Weight in milliseconds of an app's node preference. Each node has a pseudo-random number per
-    /// app, and lower numbers are preferred. The scheduler multiplies that number by this weight and
-    /// adds the product to the node's cost.
+    /// Weight in milliseconds of the pseudo-random part of a node's cost. The scheduler multiplies
+    /// this weight by a pseudo-random number per node, and adds the product to that node's cost. This
+    /// breaks ties and makes a stateless app prefer the same nodes each time.
     /// </summary>
     public float OrderMs { get; }
 

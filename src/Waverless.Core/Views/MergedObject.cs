@@ -10,8 +10,8 @@ namespace Waverless.Views;
 internal static class MergedObject
 {
     /// <summary>
-    /// Name of the property with invocation counts. In the merged object, the counts become top-level
-    /// properties instead of being nested under this name.
+    /// Name of the property under which a node's response nests its invocation counts. The merged
+    /// object has these counts as top-level properties instead.
     /// </summary>
     public const string Runs = "runs";
 
@@ -50,7 +50,10 @@ internal static class MergedObject
         }
     }
 
-    /// <summary>Groups the items of several lists by name, sorted by name.</summary>
+    /// <summary>
+    /// Groups the items of several lists by the value of the property <paramref name="name"/>. The
+    /// groups are sorted by that value.
+    /// </summary>
     public static IEnumerable<IGrouping<string, JsonElement>> Groups(
         IEnumerable<JsonElement> lists,
         string name

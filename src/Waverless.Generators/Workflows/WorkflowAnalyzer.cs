@@ -25,7 +25,8 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.EnableConcurrentExecution();
 
-        // A type is analyzed as a whole, because the callers of a method decide whether it is a step.
+        // A type is analyzed as a whole, because whether a method is a step depends on where it is
+        // called.
         context.RegisterSymbolStartAction(StartType, SymbolKind.NamedType);
     }
 

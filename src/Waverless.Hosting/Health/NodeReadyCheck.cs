@@ -42,9 +42,9 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
         );
 
     /// <summary>
-    /// Maps a concern about the node's data to a health status. A node that waits for other nodes
-    /// counts as degraded, not unhealthy, because an orchestrator may start the next node only when
-    /// this one is ready.
+    /// Maps a problem with the node's data to a health status. A node that waits for other nodes
+    /// counts as degraded, not unhealthy, because an orchestrator might not start those nodes until
+    /// the waiting node is ready.
     /// </summary>
     private static HealthCheckResult Of(DataConcern concern) =>
         concern.Code == DataConcern.NodesAwaited

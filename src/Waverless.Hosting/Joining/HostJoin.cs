@@ -35,8 +35,8 @@ internal static class HostJoin
         using var patience = new CancellationTokenSource(Patience, time);
         try
         {
-            // The host's private key is saved before the token is used up, so that the host can
-            // join again with the same token if it crashes in between.
+            // Save the host's private key before using the token. If the host crashes while joining,
+            // it can then join again with the same token.
             using var key = folder.OpenKey();
             var joined = Task.Run(() =>
                     JoinClient.JoinAsync(host, port, token, key, time, patience.Token)

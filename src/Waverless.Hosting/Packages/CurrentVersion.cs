@@ -18,8 +18,8 @@ internal sealed record CurrentVersion(string? Hash, string? ReplacedHash)
     private const int HashLength = 64;
 
     /// <summary>
-    /// Kept versions, the last deployed first. Null in files written by releases that kept only the
-    /// current version.
+    /// The stored versions of the app, most recently deployed first. Null if the file was written by
+    /// an older release of Waverless that stored only the current version.
     /// </summary>
     public IReadOnlyList<UploadedVersion>? Versions { get; init; }
 

@@ -15,8 +15,7 @@ internal static class PackageZip
 
     /// <summary>
     /// The highest package limits that the zip format and the maximum array length allow. Stricter
-    /// limits are not needed here, because a node checks each package on upload, including packages
-    /// from the <c>waverless</c> tool.
+    /// limits are not needed here, because a node checks each package when it is uploaded.
     /// </summary>
     public static readonly PackageLimits Limits = new()
     {

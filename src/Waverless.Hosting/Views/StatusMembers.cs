@@ -25,8 +25,8 @@ internal static class StatusMembers
     }
 
     /// <summary>
-    /// Writes JSON unchanged, other text as a string, and other bytes as base64 with the suffix <c>Base64</c>
-    /// on the name.
+    /// Writes bytes as a JSON member. Valid JSON is written unchanged, and other text as a string.
+    /// Binary data is written as base64, and <c>Base64</c> is appended to the member's name.
     /// </summary>
     /// <param name="json">The writer, positioned within an object.</param>
     /// <param name="name">Name of the member.</param>

@@ -44,7 +44,8 @@ internal sealed class StartFolder(string path)
     }
 
     /// <summary>
-    /// Sets the modification time of the app's files and stores it for later runs of the node.
+    /// Sets the modification time of all files of an app version. Also saves this time, so that it
+    /// can be restored after the node restarts.
     /// </summary>
     public void Date(string version, DateTime time)
     {

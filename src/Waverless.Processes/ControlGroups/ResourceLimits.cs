@@ -5,7 +5,7 @@ namespace Waverless.Processes.ControlGroups;
 /// <summary>Resource limits for a process together with its child processes.</summary>
 /// <param name="MemoryBytes">Maximum memory in bytes. Null for no limit.</param>
 /// <param name="Tasks">Maximum number of processes and threads.</param>
-/// <param name="Cpus">Maximum number of processors on average. 0 for no limit.</param>
+/// <param name="Cpus">Maximum average CPU usage, in processors. 0 for no limit.</param>
 internal sealed record ResourceLimits(long? MemoryBytes, int Tasks, double Cpus = 0)
 {
     /// <summary>

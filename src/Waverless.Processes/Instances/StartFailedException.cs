@@ -6,6 +6,8 @@ namespace Waverless.Processes.Instances;
 internal sealed class StartFailedException(string message, Exception? inner = null)
     : Exception(message, inner)
 {
-    /// <summary>Reason and last output of the process, on several lines.</summary>
+    /// <summary>
+    /// Multi-line text with the reason for the failure and the last output of the process.
+    /// </summary>
     public string Report { get; init; } = message;
 }

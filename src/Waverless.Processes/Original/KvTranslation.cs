@@ -17,8 +17,9 @@ internal sealed class KvTranslation
     private ulong _lastId;
 
     /// <summary>
-    /// Translates a request of the original Waverless library to a sequence of protocol requests. A
-    /// delete request first reads the key's values, because its reply must contain them.
+    /// Translates a request from the client library of the original Waverless to a sequence of
+    /// protocol requests. A delete becomes a read followed by a delete, because the library expects
+    /// the deleted values in the reply.
     /// </summary>
     /// <exception cref="ProtocolException">The request is empty or too large.</exception>
     public IEnumerable<Frame> Ask(PendingKvRequest asked)

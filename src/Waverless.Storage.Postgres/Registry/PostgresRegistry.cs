@@ -14,9 +14,9 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
         IAsyncDisposable
 {
     /// <summary>
-    /// Time without a response after which the renewal of the node's registration is repeated on
-    /// another connection. The first attempt is not cancelled, because its server may be waiting
-    /// for a standby.
+    /// If the database has not answered a renewal of the node's registration within this time, the
+    /// renewal is repeated on another connection. The first attempt is not cancelled, because the
+    /// primary server may only be waiting for a standby to confirm the write.
     /// </summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
@@ -177,8 +177,8 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
             return view;
         }
 
-        // Other nodes delete registrations that were not renewed for a day, and a restored backup
-        // may lack this one.
+        // This node's registration is missing. Other nodes may have deleted it after a day without
+        // renewal, or the database may have been restored from a backup.
         await RunAsync(
             connection,
             RegistryStatements.AddAgain,

@@ -4,9 +4,9 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Tracks the exact storage used by a partition's keys and blobs after the first commit with a
-/// quota, and rejects commits that would exceed the quota. To do so, it reads the header of each
-/// value that a commit replaces or deletes. Not thread-safe.
+/// Tracks the exact storage that a partition's keys and blobs use, and rejects commits that would
+/// exceed the quota. Tracking starts with the first commit that has a quota. It requires reading the
+/// header of each value that a commit replaces or deletes. Not thread-safe.
 /// </summary>
 internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValues old)
 {
@@ -20,8 +20,8 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     private Usage _change;
 
     /// <summary>
-    /// Checks a commit against the quota and stores the change that it makes to the usage. Returns
-    /// null if the commit is allowed.
+    /// Measures how a commit changes the storage usage, and checks the result against the quota.
+    /// Returns null if the commit is allowed.
     /// </summary>
     public ApplyDecision? Decide(
         PartitionState state,

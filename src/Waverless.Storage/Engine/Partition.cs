@@ -252,8 +252,9 @@ internal sealed partial class Partition
         }
         else
         {
-            // Pairs with the barrier in Record: this write is either recorded here, or included in
-            // the snapshot that the export reads afterwards.
+            // Pairs with the barrier in the method Record. If an export of the partition starts
+            // concurrently, this write is either added to _touched or included in the export's
+            // snapshot.
             Interlocked.MemoryBarrier();
             _touched?.Note(_batch);
         }

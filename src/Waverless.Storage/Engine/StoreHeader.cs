@@ -61,7 +61,8 @@ internal static class StoreHeader
             return new StoreIdentity(incarnation, id, isNew);
         }
 
-        // A store without an id must open even if the disk is full, so that its data can be read.
+        // The store's new id could not be written, for example because the disk is full. If the
+        // format is current, open the store without an id, so that its data can still be read.
         return format == FormatVersion
             ? new StoreIdentity(incarnation, Guid.Empty, IsNew: false)
             : throw new StorageException(

@@ -53,7 +53,8 @@ internal sealed class ChangedKeys
     }
 
     /// <summary>
-    /// Adds earlier changes back after the checkpoint that should have stored them has failed.
+    /// Merges in the changes that a failed checkpoint did not store, so that the next checkpoint
+    /// includes them.
     /// </summary>
     public void AddEarlier(ChangedKeys earlier)
     {

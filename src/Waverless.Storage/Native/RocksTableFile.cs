@@ -3,8 +3,8 @@ using System.Text;
 namespace Waverless.Storage.Native;
 
 /// <summary>
-/// Writes a table file that a database can adopt (<see cref="RocksDatabase.Ingest"/>). Not
-/// thread-safe, but not bound to a thread.
+/// Writes a table file that can be added to a database with <see cref="RocksDatabase.Ingest"/>. Any
+/// thread can use an instance, but only one thread at a time.
 /// </summary>
 internal sealed unsafe class RocksTableFile : IDisposable
 {

@@ -9,16 +9,17 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     private const long CacheShardBytesMin = 16 * Mebibyte;
 
     /// <summary>
-    /// Size above which the C library returns freed memory to the system immediately.
+    /// Allocations larger than this many bytes are returned to the system as soon as they are freed.
+    /// The C allocator may keep smaller ones.
     /// </summary>
     private const long KeptByAllocatorMax = 32 * Mebibyte;
 
     /// <summary>
     /// Size in bytes of the blocks in which a write buffer allocates memory. 0 selects RocksDB's
-    /// default of 1 MiB. Large blocks save memory, because the C allocator returns them to the
-    /// system after each flush, and their unused pages cost nothing. Small blocks stay in the
-    /// allocator's per-thread arenas, each of which can grow to the size of a write buffer. With a
-    /// block size of 5/8 of the buffer, the second block is nearly full when the buffer is flushed.
+    /// default of 1 MiB. Large blocks save memory, because the C allocator returns them to the system
+    /// after each flush. The allocator keeps small blocks, up to the size of a write buffer per
+    /// thread. The block size is 5/8 of the buffer size, so that a buffer needs two blocks and leaves
+    /// little of them unused.
     /// </summary>
     public long ArenaBlockBytes =>
         WriteBufferBytes * 5 / 8 is > KeptByAllocatorMax and var bytes ? bytes : 0;

@@ -18,7 +18,8 @@ internal sealed class FolderClaim : IDisposable
     private FolderClaim(string folder) => _folder = folder;
 
     /// <summary>
-    /// Claims a store. Returns null if an engine in this or another process has the store open.
+    /// Reserves a store's folder for one engine. Returns null if an engine in this or another process
+    /// already has the store open.
     /// </summary>
     public static FolderClaim? Take(string folder)
     {

@@ -125,8 +125,8 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
             var end = _position + HeaderBytes + length;
             if (type is < Full or > Last || end > _blockLength)
             {
-                // The length cannot be trusted, so the next known start of a fragment is the next
-                // block.
+                // The fragment's header is damaged, so its length cannot be used to find the next
+                // fragment. Skip to the next block, which always begins with a fragment.
                 Damage(true);
                 _isInRecord = false;
                 _position = _blockLength;

@@ -95,9 +95,8 @@ internal sealed class LogScan
         Highest = Math.Max(Highest, last);
         if (reader.DamagedAt is { } damagedAt)
         {
-            // Treat damage before the first complete record as a gap. No earlier sequence number
-            // shows whether changes are missing, and the damaged changes may not have been flushed to
-            // table files.
+            // Treat damage before the first complete record as a gap. Without an earlier record, the
+            // sequence numbers cannot show whether changes are missing, so assume that they are.
             HasGap |= Last == 0;
             Note(file, damagedAt);
             reader.ForgetDamage();

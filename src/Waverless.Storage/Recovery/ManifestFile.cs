@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// Number and required length of RocksDB's manifest, which lists the table files. RocksDB reads a
-/// truncated manifest as an older state of the store, and deletes all files that this state does
-/// not include.
+/// Identifies RocksDB's manifest, which lists the table files, and records its required length.
+/// RocksDB reads a truncated manifest as an older state of the store, and deletes all files that this
+/// state does not include.
 /// </summary>
 /// <param name="Number">Number in the name of the manifest. 0 if it is unknown.</param>
 /// <param name="Length">Number of bytes that were synced to disk.</param>

@@ -12,8 +12,8 @@ namespace Waverless.Transport.Joining;
 public sealed record JoinedNode(NodeAddress Address, NodeRoles Roles, double Weight)
 {
     /// <summary>
-    /// Maximum number of nodes in a response. The new node gets the addresses of all other nodes
-    /// from these nodes.
+    /// Maximum number of nodes in the response to a join request. The joining node learns about the
+    /// rest of the cluster from the listed nodes.
     /// </summary>
     public const int CountMax = 64;
 

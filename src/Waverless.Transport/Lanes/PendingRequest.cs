@@ -57,7 +57,8 @@ internal sealed class PendingRequest(RequestLane lane) : IValueTaskSource<Transp
 
     TransportReply IValueTaskSource<TransportReply>.GetResult(short token)
     {
-        // Waits for a running cancellation callback, which could otherwise cancel the next request.
+        // Dispose waits for a running cancellation callback. Otherwise, the callback could cancel the
+        // next request that reuses this object.
         _registration.Dispose();
         _registration = default;
         var reply = _core.GetResult(token);

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Waverless.Wasm.Instances;
 
 /// <summary>
-/// Growing buffer with a maximum size. Later invocations reuse the buffer with at most
-/// <see cref="BytesKept"/> of its capacity.
+/// A growing buffer with a maximum size that is reused across invocations. Between invocations, it
+/// keeps its memory only if the capacity is at most <see cref="BytesKept"/>.
 /// </summary>
 /// <param name="bytesMax">Maximum number of bytes.</param>
 /// <param name="refuse">Creates the exception that is thrown if the maximum is exceeded.</param>
@@ -96,8 +96,8 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
     }
 
     /// <summary>
-    /// Returns whether arrays of this length are rented from the pool. Pooling large arrays avoids
-    /// the cost of clearing new arrays and of full garbage collections. Arrays above
+    /// Returns whether arrays of this length are rented from the pool. Allocating large arrays is
+    /// expensive, because they must be cleared and cause full garbage collections. Arrays above
     /// <see cref="PooledBytesMax"/> are not pooled, because the pool would retain too much memory.
     /// </summary>
     private static bool IsPooled(int length) => length is > BytesKept and <= PooledBytesMax;

@@ -13,8 +13,8 @@ internal readonly unsafe ref struct GuestMemory(byte* start, ulong length)
     internal ulong Length => length;
 
     /// <summary>
-    /// Returns whether a range is inside the memory. Both numbers come from the guest and are
-    /// unsigned.
+    /// Returns whether a range is inside the guest's memory. The guest supplies the address and the
+    /// count as unsigned numbers.
     /// </summary>
     internal bool Contains(uint address, uint count) => (ulong)address + count <= length;
 

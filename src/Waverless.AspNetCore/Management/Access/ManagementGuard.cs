@@ -54,8 +54,8 @@ internal sealed class ManagementGuard(
         );
 
     /// <summary>
-    /// Protects an endpoint that only returns an error. It requires no particular role and is not
-    /// recorded in the audit log.
+    /// Protects an endpoint that only returns an error. Requests to the endpoint need no particular
+    /// role and are not recorded in the audit log.
     /// </summary>
     public RequestDelegate Refuse(RequestDelegate endpoint) =>
         Guard((context, _) => endpoint(context));

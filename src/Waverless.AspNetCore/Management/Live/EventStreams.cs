@@ -151,8 +151,8 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
     }
 
     /// <summary>
-    /// Waits until the client has received the written data. Disconnects a client that does not
-    /// read in time, because it would block a connection that others could use.
+    /// Waits until the client has received the written data. Disconnects a client that does not read
+    /// in time, because the number of connected clients is limited.
     /// </summary>
     private async Task FlushAsync(HttpContext context, CancellationToken ct)
     {

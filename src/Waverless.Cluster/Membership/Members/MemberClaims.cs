@@ -191,8 +191,8 @@ internal sealed class MemberClaims(
         );
         entry.Suspicion.Share(claim.By);
 
-        // Only a random subset of the nodes probes the suspected node early. That is enough to confirm or
-        // refute the suspicion quickly.
+        // Only a random subset of the nodes probes the suspected node ahead of the regular schedule.
+        // A few probes are enough to confirm or refute the suspicion quickly.
         if (claim.By != self.Id && random.Next(table.Count) < 2 * options.SuspicionSharers)
         {
             order.Hurry(entry.Id);

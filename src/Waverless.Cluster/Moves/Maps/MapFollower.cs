@@ -42,7 +42,7 @@ internal sealed class MapFollower(
     private ulong _looked;
     private long _counted = time.GetTimestamp();
 
-    // Whether the metadata had no map when this node first read it after its start.
+    // Whether the cluster's metadata had no placement map when this node started.
     private bool _hadNoMap;
 
     public MapStore Store => store;
@@ -72,10 +72,14 @@ internal sealed class MapFollower(
     /// </summary>
     public StoreLoss? Loss => entry.Loss;
 
-    /// <summary>Whether this node has restored a map that the metadata had lost.</summary>
+    /// <summary>
+    /// Whether this node has restored a placement map that was lost from the cluster's metadata.
+    /// </summary>
     public bool HasPutBack => recovery.HasPutBack;
 
-    /// <summary>Nodes that must start before the first map of a new cluster is created.</summary>
+    /// <summary>
+    /// Nodes that must start before the first placement map of a new cluster is created.
+    /// </summary>
     public ImmutableArray<NodeId> Awaited => recovery.Awaited;
 
     /// <summary>Called after the placement map or the list of nodes may have changed.</summary>
@@ -139,8 +143,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Registers the node again, which makes all running moves to or from this node fail. Then
-    /// reads the current map.
+    /// Registers the node again, which makes all running moves to or from this node fail. Then reads
+    /// the current placement map.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task GreetAsync(CancellationToken ct)
@@ -176,9 +180,9 @@ internal sealed class MapFollower(
             await EnterAsync(map, hasGreeted, ct);
         }
 
-        // Register this node. The reads below find all changes up to the registration's position, and
-        // the watch finds all later changes. The coordinator waits for the registration before it
-        // creates the first map.
+        // Register this node, because the coordinator waits for the registration before it creates
+        // the first placement map. No metadata change is missed: the reads below see all changes made
+        // before the registration, and the watch sees all later ones.
         var position = await store.GreetAsync(homes.Self, bootId, ct);
         Volatile.Write(ref _greeting, position.Number);
         await entry.RestoreAsync(Members, homes.Self == homes.Coordinator, ct);
@@ -218,8 +222,9 @@ internal sealed class MapFollower(
             return;
         }
 
-        // Determine whether this node has been in service before. If the metadata had no placement
-        // map at startup, the node has been in service unless the cluster is new.
+        // Determine whether this node has been in service before. A placement map that was missing at
+        // startup means one of two things. Either the cluster is new, and so is this node, or the map
+        // was lost, and this node is assumed to have been in service.
         var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)

@@ -115,7 +115,9 @@ public sealed record FunctionManifest
     /// <summary>Environment variables of the guest, including those set by the app.</summary>
     public ImmutableSortedDictionary<string, string> Env { get; init; } = Nothing;
 
-    /// <summary>Configuration settings of the function, including those set by the app.</summary>
+    /// <summary>
+    /// Configuration settings of the function, including those inherited from its app.
+    /// </summary>
     public ImmutableSortedDictionary<string, string> Config { get; init; } = Nothing;
 
     /// <summary>

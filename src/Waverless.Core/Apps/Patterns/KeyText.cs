@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Waverless.Apps;
 
-/// <summary>Formats keys for messages. Keys can contain any bytes.</summary>
+/// <summary>
+/// Formats keys, which can contain any bytes, as readable text for error and log messages.
+/// </summary>
 internal static class KeyText
 {
     private const int ShownMax = 80;

@@ -3,7 +3,10 @@ namespace Waverless.Apps;
 /// <summary>A literal or placeholder of a key pattern.</summary>
 internal readonly record struct PatternToken(PatternTokenKind Kind, byte[] Literal)
 {
-    /// <summary>Number of bytes at the start of the literal that <c>{}</c> could match.</summary>
+    /// <summary>
+    /// Number of leading bytes of <see cref="Literal"/> that the placeholder <c>{}</c> could also
+    /// match.
+    /// </summary>
     public int SegmentPrefixLength { get; } = CountSegmentPrefix(Literal);
 
     public static PatternToken Segment { get; } = new(PatternTokenKind.Segment, []);

@@ -40,7 +40,7 @@ internal static class CronSyntax
         }
         catch (Exception bad) when (bad is not OutOfMemoryException)
         {
-            // The expression is user input, so every exception of the library is reported as an
+            // The expression is user input, so every exception from the cron parser is reported as an
             // error in the expression.
             cron = null;
             var why = fields.Any(HasHash)

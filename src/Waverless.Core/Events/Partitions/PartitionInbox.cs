@@ -49,8 +49,9 @@ internal sealed class PartitionInbox : IDisposable
     public bool IsQuiet => _lanes.Values.All(lane => lane.IsQuiet);
 
     /// <summary>
-    /// Revision number from which events are counted when they are committed. Earlier events, usually
-    /// those of an earlier process, are counted when a lane takes them into memory.
+    /// Events with this or a higher revision number are added to the backlog count when they are
+    /// committed. Older events, which usually date from before a restart, are added when a lane loads
+    /// them into memory.
     /// </summary>
     public ulong FirstLiveRevision => Volatile.Read(ref _firstLiveRevision);
 
@@ -112,8 +113,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Counts an event in the backlog when a lane takes the event into memory. Does nothing if the
-    /// event was already counted when it was committed.
+    /// Adds an event to the backlog count when a lane loads the event into memory. Does nothing if
+    /// the event was already counted when it was committed.
     /// </summary>
     public void Recovered(PendingEvent pending)
     {
@@ -222,9 +223,9 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Starts to commit the pending event completions. If a separate commit is expensive, the
-    /// completions are delayed briefly so that another commit can include them. The delay does not
-    /// depend on when the next event ends.
+    /// Starts to commit the pending event completions. If a separate commit is expensive, waits
+    /// briefly so that another commit can include the completions. A timer ends this wait, even if
+    /// other events are still running.
     /// </summary>
     public void StartFlush()
     {

@@ -28,8 +28,9 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     public bool WasRead { get; private set; }
 
     /// <summary>
-    /// Returns the result of the read if this is the first request and the key matches. Otherwise
-    /// null, and the read must be sent to the partition's owner.
+    /// Returns the value that was sent with the event, if the function's first request reads that
+    /// value's key. Otherwise returns null, and the caller must read the key from the partition's
+    /// owner.
     /// </summary>
     public KvRead? Take(KvKey asked, IBufferWriter<byte> into)
     {

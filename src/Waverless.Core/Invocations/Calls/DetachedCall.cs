@@ -9,8 +9,8 @@ namespace Waverless.Invocations;
 /// Reason why the call was not enqueued. Null if the call was enqueued.
 /// </param>
 /// <param name="Job">
-/// Id of the job that runs the call. Null if the call was not enqueued, or if an earlier version of
-/// the node has enqueued it.
+/// Id of the job that runs the call. Null if the call was not enqueued, or if it was enqueued by an
+/// older release of Waverless.
 /// </param>
 internal readonly record struct DetachedCall(
     EventId Id,

@@ -25,7 +25,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     /// functions are not checked.
     /// </summary>
     /// <param name="user">User that the called functions receive.</param>
-    /// <exception cref="InvalidOperationException">A function is the caller.</exception>
+    /// <exception cref="InvalidOperationException">Called from a function instead of host code.</exception>
     public FunctionCaller For(ClaimsPrincipal user)
     {
         ArgumentNullException.ThrowIfNull(user);

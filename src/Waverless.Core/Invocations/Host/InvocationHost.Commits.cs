@@ -88,9 +88,9 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns whether the function may continue before its commit is durable. If the commit is lost,
-    /// all later effects of the function are lost too, and the event that started the function runs
-    /// again.
+    /// Returns whether the function may continue before its commit is durable. Continuing is safe
+    /// only if losing the commit would also discard all later effects of the function. The event that
+    /// started the function would then run again.
     /// </summary>
     private bool MayContinueEarly(DeployedFunction function, KvBatch batch, bool reachesOther) =>
         _isEarly

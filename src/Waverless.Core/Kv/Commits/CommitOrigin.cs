@@ -5,7 +5,9 @@ using Waverless.Timers;
 
 namespace Waverless.Kv;
 
-/// <summary>Describes the writer of a commit and the data that its events inherit.</summary>
+/// <summary>
+/// Describes the writer of a commit, and the context that the commit's events inherit.
+/// </summary>
 /// <param name="Function">Function that makes the commit. Null for host code.</param>
 /// <param name="Cascade">
 /// Cascade and depth of the writer. The events of the commit are one level deeper.

@@ -2,9 +2,9 @@ namespace Waverless.Kv;
 
 /// <summary>
 /// Provides the result of a commit before the commit is durable, if the engine implements
-/// <see cref="IEarlyEvents"/>. The commit can still be lost, and later commits to the same partition
-/// then fail. A function may therefore use an early result only if its sole effects are commits to
-/// that partition.
+/// <see cref="IEarlyEvents"/>. A function may use an early result only if its sole effects are
+/// commits to the same partition. If the commit is lost, those later commits fail too, so the
+/// function leaves no effects behind.
 /// </summary>
 internal sealed class EarlyResult
 {

@@ -4,10 +4,9 @@ namespace Waverless.Kv;
 internal static class StoreClock
 {
     /// <summary>
-    /// Maximum time in milliseconds by which the clock can be behind the latest commit before store
-    /// time moves back. Within this limit, store time stands still until the clock has caught up.
-    /// If the difference is larger, the clock was set back or had been ahead, and store time
-    /// follows the clock.
+    /// Maximum time in milliseconds by which the system clock may lag behind the latest commit.
+    /// Within this limit, store time stands still until the clock has caught up. A larger lag means
+    /// that the clock was set back, and store time then moves back to match the clock.
     /// </summary>
     public const long SkewMaxMs = 10_000;
 

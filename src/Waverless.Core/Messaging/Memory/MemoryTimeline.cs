@@ -2,7 +2,7 @@ namespace Waverless.Messaging.Memory;
 
 /// <summary>
 /// Runs actions at given times with a single timer. Actions for the same time run in the order in
-/// which they were added. The caller must hold the network's lock.
+/// which they were added. The caller must hold the lock that was passed to the constructor.
 /// </summary>
 internal sealed class MemoryTimeline
 {
@@ -31,8 +31,8 @@ internal sealed class MemoryTimeline
     public TimeSpan Now => _time.GetElapsedTime(_start);
 
     /// <summary>
-    /// Runs an action at a given time. If that time has passed, the action runs in order with other
-    /// due actions.
+    /// Schedules an action for a given time. If that time has passed, the action runs as soon as
+    /// possible, after all actions with an earlier time.
     /// </summary>
     public void At(TimeSpan at, Action action)
     {

@@ -10,7 +10,7 @@ internal static class ManagedApps
     /// Creates one package per app, in the order in which the apps first appear.
     /// </summary>
     /// <exception cref="AppRejectedException">
-    /// An address was added twice, an app has too many functions, or a share is not valid.
+    /// An address was added twice, an app has too many functions, or an app shares keys in an invalid way.
     /// </exception>
     public static IReadOnlyList<AppPackage> ToPackages(
         IEnumerable<FunctionRegistration> registrations,

@@ -27,7 +27,7 @@ internal sealed record NodeLoad
 
     public WarmApps Warm { get; init; } = WarmApps.None;
 
-    /// <summary>Returns a copy of a <see cref="NodeView"/> that is updated with this load.</summary>
+    /// <summary>Copies a <see cref="NodeView"/> and sets the copy's load to these values.</summary>
     public NodeView On(in NodeView node, ulong report) =>
         node with
         {

@@ -8,8 +8,8 @@ namespace Waverless.Timers;
 internal sealed class TimerSchedule
 {
     /// <summary>
-    /// How far to look back from the current time for a timer's latest occurrences, in milliseconds.
-    /// The shortest span is tried first.
+    /// Lengths in milliseconds of the periods before the current time that are searched for a timer's
+    /// latest occurrences. The shortest period is searched first.
     /// </summary>
     private static readonly long[] Spans =
     [

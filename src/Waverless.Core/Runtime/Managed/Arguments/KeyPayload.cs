@@ -20,7 +20,8 @@ internal static class KeyPayload
     }
 
     /// <summary>
-    /// Returns an error message that explains how to read the key and its value.
+    /// Returns the error message for a key-triggered function that expects JSON. The message explains
+    /// how to read the triggering key and its value.
     /// </summary>
     public static string Explain(Type payload) =>
         "The function is started only by key events, whose payload is the key, not JSON for "
