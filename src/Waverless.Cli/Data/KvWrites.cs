@@ -9,7 +9,7 @@ internal static class KvWrites
 {
     private static readonly Option<long?> IfRevision = new("--if-revision")
     {
-        Description = "Only if the key still has this revision",
+        Description = "Changes the key only if it still has this revision",
         HelpName = "N",
     };
 

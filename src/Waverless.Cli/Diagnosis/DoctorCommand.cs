@@ -100,7 +100,7 @@ internal static class DoctorCommand
         var overview = await run.Node.GetAsync("overview", QueryText.None, ct);
         var ahead = overview.Time("time") - run.Terminal.Time.GetUtcNow() ?? default;
         var found =
-            $"{Units.Duration(ahead.Duration().TotalMilliseconds)} difference from the node's clock";
+            $"differs from the node's clock by {Units.Duration(ahead.Duration().TotalMilliseconds)}";
         return ahead.Duration() < ClockDifferenceMax
             ? new Finding("own clock", Standing.Ok, found)
             : new Finding("own clock", Standing.Warning, found)

@@ -153,7 +153,7 @@ internal sealed class RequestLane : IFrameSink
             default:
                 throw new WireException(
                     TransportErrorCode.Malformed,
-                    $"a frame {frame.Type} was not expected, or its header cannot be read"
+                    $"a frame of type {frame.Type} was not expected, or its header cannot be read"
                 );
         }
 
