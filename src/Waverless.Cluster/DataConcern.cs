@@ -29,7 +29,8 @@ internal sealed record DataConcern(string Code, string Text)
         );
 
     /// <summary>
-    /// Returns the concern of a node, or null if the node serves all of its data.
+    /// Returns the reason why a node does not serve all of its data, or null if the node serves all
+    /// of it.
     /// </summary>
     public static DataConcern? Of(ClusterMember member)
     {

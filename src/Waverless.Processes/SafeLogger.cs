@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.Processes;
 
 /// <summary>
-/// Logger that ignores errors of the log it writes to, such as a full disk. Otherwise the output of
-/// a process would no longer be read, and the process would block.
+/// Logger that ignores errors of the underlying logger, such as a full disk. An exception would end
+/// the loop that reads and logs the output of a process, and the process would then block.
 /// </summary>
 /// <param name="inner">Logger to write to.</param>
 internal sealed class SafeLogger(ILogger inner) : ILogger

@@ -115,8 +115,8 @@ internal static class OwnRoutes
     }
 
     /// <summary>
-    /// Parses a route. Constraints are created here, because an unknown one would otherwise make all
-    /// requests to the host fail.
+    /// Parses a route and validates its constraints. Without this check, an unknown constraint would
+    /// make all requests to the host fail.
     /// </summary>
     private static RoutePattern Parse(IEndpointRouteBuilder routes, OwnRoute route)
     {

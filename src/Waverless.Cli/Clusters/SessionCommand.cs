@@ -4,7 +4,10 @@ using Waverless.Cli.Nodes;
 
 namespace Waverless.Cli.Clusters;
 
-/// <summary><c>waverless session</c>: shows the caller's name and role at the node.</summary>
+/// <summary>
+/// <c>waverless session</c>: shows the name and role with which the node has authenticated the
+/// caller.
+/// </summary>
 internal static class SessionCommand
 {
     public static Command Create() =>

@@ -3,7 +3,7 @@ using Waverless.Cli.Nodes;
 
 namespace Waverless.Cli.Terminals;
 
-/// <summary>Formats members of JSON objects for people.</summary>
+/// <summary>Formats members of JSON objects as human-readable text.</summary>
 internal static class MemberText
 {
     private const string Milliseconds = "Ms";

@@ -138,7 +138,8 @@ internal sealed class ClusterDeployer(
         }
         catch (StorageException)
         {
-            // The result of the deployment is reported anyway. A later deployment cleans up.
+            // A failed cleanup must not hide the result of the deployment. A later deployment repeats
+            // the cleanup.
         }
     }
 

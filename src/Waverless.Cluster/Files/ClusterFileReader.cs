@@ -53,7 +53,9 @@ internal sealed class ClusterFileReader
     }
 
     /// <summary>Reads a cluster definition from a mapping in another YAML file.</summary>
-    /// <param name="root">The mapping. Errors state the positions of its nodes.</param>
+    /// <param name="root">
+    /// The YAML mapping. Error messages use the line and column numbers that are stored in it.
+    /// </param>
     /// <param name="isWhole">Whether the mapping must contain all nodes of the cluster.</param>
     /// <exception cref="ManifestException">The definition has errors.</exception>
     public static ClusterFile Read(YamlMapping root, bool isWhole = true)

@@ -30,7 +30,8 @@ internal static class ClusterMessages
     public const ushort Gossip = 5;
 
     /// <summary>
-    /// Membership: contains the sender's whole view, and requests the receiver's view.
+    /// Membership: sends the sender's whole view of the cluster, and requests the receiver's view in
+    /// return.
     /// </summary>
     public const ushort Exchange = 6;
 

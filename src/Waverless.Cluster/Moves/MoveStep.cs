@@ -11,10 +11,14 @@ internal enum MoveStep
     /// <summary>All data was copied once while commits continued.</summary>
     Copied,
 
-    /// <summary>The shards accept no commits. This state is only in memory.</summary>
+    /// <summary>
+    /// The source rejects commits to the shards, but has not recorded this on disk yet.
+    /// </summary>
     Closed,
 
-    /// <summary>The shards accept no commits. This state is also on disk.</summary>
+    /// <summary>
+    /// The source has recorded on disk that the shards reject commits. This record is the fence.
+    /// </summary>
     Fenced,
 
     /// <summary>
@@ -61,7 +65,9 @@ internal enum MoveStep
     /// <summary>The events of a shard were loaded. The shard is still closed.</summary>
     EventsRead,
 
-    /// <summary>The fence of the shard was removed on disk. The shard is not served yet.</summary>
+    /// <summary>
+    /// The target has deleted the shard's fence from its disk, but does not serve the shard yet.
+    /// </summary>
     TargetUnfenced,
 
     /// <summary>The shard is served. None of its events runs yet.</summary>

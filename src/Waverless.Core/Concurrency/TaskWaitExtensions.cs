@@ -59,9 +59,10 @@ internal static class TaskWaitExtensions
 
     private static TaskCompletionSource FirstOf(Task task)
     {
-        // The awaiter continues on the current scheduler. As with Task.WaitAsync, the waiting code
-        // resumes synchronously if possible. On cancellation, it therefore runs before other code that
-        // uses the same token.
+        // GetAwaiter is used because its callback runs on the current scheduler.
+        // RunContinuationsAsynchronously is not set, so that the waiting code resumes synchronously
+        // if possible, as with Task.WaitAsync. A cancelled wait then ends before other code reacts to
+        // the same token.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

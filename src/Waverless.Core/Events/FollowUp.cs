@@ -5,11 +5,12 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Messages that the platform sends when an event has ended, in the commit that ends the event.
+/// Creates the follow-up messages that the platform sends after an event. They are written in the
+/// same commit that completes the event.
 /// </summary>
 internal static class FollowUp
 {
-    /// <summary>Adds a message to a commit, and returns its record.</summary>
+    /// <summary>Adds a message to a commit, and returns the message's event record.</summary>
     /// <param name="commit">Commit that ends the event.</param>
     /// <param name="from">Partition of the commit.</param>
     /// <param name="target">Function that receives the message.</param>

@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Runs functions in the background and keeps track of them. Available through dependency injection. In a
-/// function, use the methods of its context. Thread-safe.
+/// Runs functions as background jobs and tracks their status. Available through dependency injection.
+/// Inside a function, call <c>EnqueueJobAsync</c> on the <c>FunctionContext</c> instead. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A job is a message with a status. The status is kept for 7 days after the job has ended, unless

@@ -91,7 +91,8 @@ internal sealed class JobQueue(CommitPipeline commits)
             BinaryPrimitives.ReadInt32LittleEndian(identity[sizeof(ulong)..])
         );
 
-        // The record does not exist if the idempotency key was used for a message that is not a job.
+        // No job id is stored for the idempotency key if the key was used for a message that is not a
+        // job.
         var name = await ReadAsync(home, NameKeyOf(once), ct);
         return new QueuedJob(
             first,

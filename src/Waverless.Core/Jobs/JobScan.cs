@@ -12,9 +12,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Lowest job key that this page may contain. Null if there is no limit. Partitions are scanned
-    // from high keys (new jobs) to low keys. If a scan stops early, its partition has unread jobs
-    // below the last key read, so all jobs below that key are left for a later page.
+    // Lowest job key that this page may contain. Null if there is no limit. Each partition is scanned
+    // from high keys (new jobs) to low keys. A scan that stops early leaves lower keys unread. To
+    // keep the order, the jobs of all partitions below its last key are left for a later page.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)

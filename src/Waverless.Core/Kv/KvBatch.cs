@@ -55,10 +55,10 @@ public sealed class KvBatch
     public KvBatch Set(KvKey key, ReadOnlySpan<byte> value) => Set(key.Span, value);
 
     /// <summary>
-    /// Writes a value that expires after a time span, measured in store time from the commit. The
-    /// store then permanently deletes the key. Watches return this change as
-    /// <see cref="KvChangeKind.Expire"/>, and it triggers the same functions as a deletion of the
-    /// key.
+    /// Writes a value that expires after a time span. The time span starts at the commit and is
+    /// measured by the store's clock. When the value expires, the store permanently deletes the key.
+    /// Watches report this change as <see cref="KvChangeKind.Expire"/>. The expiry triggers the same
+    /// functions as a deletion of the key.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The value. Can be empty.</param>
@@ -72,7 +72,7 @@ public sealed class KvBatch
         return this;
     }
 
-    /// <summary>Writes a value that expires at a point in store time.</summary>
+    /// <summary>Writes a value that expires at a given time, measured by the store's clock.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The value. Can be empty.</param>
     /// <param name="deadline">
@@ -129,7 +129,7 @@ public sealed class KvBatch
     /// <summary>Sets a blob as the value of its key, with an expiry time.</summary>
     /// <param name="blob">The blob.</param>
     /// <param name="lifetime">
-    /// Time after which the value expires, measured in store time from the commit. At least 1 ms.
+    /// Time from the commit until the value expires, measured by the store's clock. At least 1 ms.
     /// </param>
     public KvBatch SetBlob(KvBlob blob, TimeSpan lifetime)
     {

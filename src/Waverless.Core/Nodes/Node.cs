@@ -249,7 +249,7 @@ internal sealed partial class Node : IAsyncDisposable
 
     public TriggerSwitch Triggers { get; }
 
-    /// <summary>Functions that do not exist, although timers or events wait for them.</summary>
+    /// <summary>Finds functions that do not exist but are the target of timers or events.</summary>
     public MissingFunctions Missing { get; }
 
     /// <summary>Detects a system clock that was set back.</summary>
@@ -283,7 +283,8 @@ internal sealed partial class Node : IAsyncDisposable
     public ulong BootId { get; }
 
     /// <summary>
-    /// Tracks whether the node serves calls, and opens the node if it is used before the host starts it.
+    /// Tracks whether the node is ready to serve calls. Initializes the node on demand if the node is
+    /// used before the host has started it.
     /// </summary>
     public NodeReadiness Readiness { get; } = new();
 
@@ -473,7 +474,8 @@ internal sealed partial class Node : IAsyncDisposable
 
     private void CheckMissing()
     {
-        // During startup, functions of apps that are not deployed yet would be reported as missing.
+        // Skip the check during startup. It would report the functions of apps that are not deployed
+        // yet as missing.
         if (Readiness.IsReady)
         {
             Missing.Check();

@@ -53,8 +53,8 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
             else if (operation.Tag == CommitTag.PutFor)
             {
                 // For PutFor, DeadlineMs is a duration. The store adds it to a time that is never
-                // earlier than commit.StoreTimeMs, so this sum is a lower bound for the actual
-                // deadline.
+                // earlier than commit.StoreTimeMs, so StoreTimeMs + DeadlineMs is a lower bound for
+                // the actual deadline.
                 earliest = Math.Min(earliest, Sum(commit.StoreTimeMs, operation.DeadlineMs));
             }
         }

@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Finds timers and events whose function does not exist, for example because it was renamed. Without
-/// this check, they would be noticed only when they are due.
+/// Finds timers and events whose function does not exist, for example because the function was
+/// renamed. Without this check, the problem would be noticed only when a timer or event is due.
 /// </summary>
 internal sealed class MissingFunctions(DeadlineParts parts)
 {
@@ -17,7 +17,7 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     private int _isChecking;
 
     /// <summary>
-    /// Functions that do not exist, although timers or events wait for them. Sorted by their address.
+    /// Functions that do not exist but are the target of timers or events, sorted by address.
     /// </summary>
     public IReadOnlyList<FunctionAddress> Functions => [.. _found.Where(IsMissing)];
 

@@ -24,8 +24,8 @@ internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number
     }
 
     /// <summary>
-    /// Returns the writes of a batch whose conditions hold, in order. <paramref name="deletes"/>
-    /// contains the outcome of each conditional delete.
+    /// Returns the writes of a batch, in order. The caller must have checked the batch's conditions.
+    /// <paramref name="deletes"/> specifies for each conditional delete whether it takes effect.
     /// </summary>
     public static Commit WritesOf(Commit batch, Queue<bool> deletes)
     {

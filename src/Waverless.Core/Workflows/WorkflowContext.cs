@@ -21,8 +21,8 @@ internal delegate Task<InvocationResult> WorkflowCode(
 /// any length of time and continue after a restart.
 /// </summary>
 /// <remarks>
-/// The code of a workflow runs again from its start whenever it continues. Recorded steps are not repeated:
-/// they return their first result. Therefore the code itself must not depend on anything but its input and
+/// Whenever a workflow resumes, its code runs again from the beginning. Recorded steps are not
+/// repeated: they return their recorded result. The code must therefore depend only on its input and
 /// this context. Everything else, such as requests to other systems, belongs in a
 /// <see cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)">step</see>.
 /// </remarks>
@@ -55,8 +55,8 @@ public sealed partial class WorkflowContext
         _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")), Turn.Run);
 
     /// <summary>
-    /// Token that is cancelled once the workflow has been cancelled and the functions that it called
-    /// have ended.
+    /// Token that signals the cancellation of the workflow. The token is cancelled only after the
+    /// functions that the workflow called have ended.
     /// </summary>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 
@@ -183,7 +183,9 @@ public sealed partial class WorkflowContext
         return Read(result, outputType);
     }
 
-    /// <summary>Waits for a time, from milliseconds to years.</summary>
+    /// <summary>
+    /// Pauses the workflow for a duration, which can range from milliseconds to years.
+    /// </summary>
     /// <param name="time">Time to wait.</param>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
@@ -336,7 +338,10 @@ public sealed partial class WorkflowContext
             );
     }
 
-    /// <summary>Serializes the result of a step. If that fails, the step must not run again.</summary>
+    /// <summary>
+    /// Serializes the result of a step. A failure throws <see cref="StepFailedException"/>, so that
+    /// the step, which has already run, is not retried.
+    /// </summary>
     private static byte[] Record<T>(string step, T result, JsonTypeInfo<T> type)
     {
         try

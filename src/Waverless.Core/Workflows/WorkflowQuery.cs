@@ -1,6 +1,6 @@
 namespace Waverless.Workflows;
 
-/// <summary>Selects workflows for a list. Immutable.</summary>
+/// <summary>Specifies which workflows to list. Immutable.</summary>
 public sealed record WorkflowQuery
 {
     /// <summary>Maximum value of <see cref="Limit"/>.</summary>

@@ -14,8 +14,8 @@ namespace Waverless.Hosting.Cluster;
 /// </summary>
 internal sealed class ConfiguredNodes
 {
-    // Configuration paths of the parsed values. The parser reports errors with a line number, which
-    // is the index of the value in this list.
+    // Configuration paths of the parsed values. Each value's index in this list is passed to the
+    // parser as the value's line number, so that an error can be mapped back to its path.
     private readonly List<string> _paths = [];
 
     private ConfiguredNodes() { }

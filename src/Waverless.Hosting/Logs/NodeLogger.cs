@@ -44,7 +44,7 @@ internal sealed class NodeLogger(NodeLoggers loggers, string category, ILogger h
     }
 
     /// <summary>
-    /// Returns one logger per target, and creates them again if targets have been added.
+    /// Returns one logger per target. Recreates the loggers if targets have been added.
     /// </summary>
     private ILogger[] OwnFor(IReadOnlyList<(ILogTarget Target, ILoggerFactory Loggers)> targets)
     {

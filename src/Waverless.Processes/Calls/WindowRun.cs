@@ -5,12 +5,12 @@ using Waverless.Processes.Connections;
 namespace Waverless.Processes.Calls;
 
 /// <summary>
-/// Processes the events of a window one at a time, with one call each. The changes of all calls are
-/// committed together.
+/// Processes a batch of events (an <see cref="EventWindow"/>) with one call per event, in sequence.
+/// The changes of all calls are committed together.
 /// </summary>
 internal static class WindowRun
 {
-    /// <summary>Calls the function for each event of the window.</summary>
+    /// <summary>Calls the function once for each event in <paramref name="window"/>.</summary>
     /// <param name="window">Events to process.</param>
     /// <param name="run">Calls the function for one event.</param>
     /// <param name="connection">Connection to the process.</param>

@@ -4,9 +4,9 @@ namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
 /// Manages the folders with files for fast starts, <c>ROOT/APP/starts-KEY</c>. A folder that is in
-/// use when the node ends or crashes is reused by its next run. Folders of replaced versions are
-/// deleted. If the unused folders exceed the size limit, the least recently used ones are deleted.
-/// Thread-safe.
+/// use when the node stops or crashes is reused after the node restarts. Folders of replaced versions
+/// are deleted. If the unused folders exceed the size limit, the least recently used ones are
+/// deleted. Thread-safe.
 /// </summary>
 /// <param name="root">Folder that contains the folders of all apps.</param>
 /// <param name="bytesMax">

@@ -63,7 +63,8 @@ internal sealed class ProcessApp(
         }
         catch (StartFailedException)
         {
-            // Ignore the error here. It is logged, and later calls of a function return it.
+            // Ignore the failed start here. The error is already logged, and later function calls
+            // report it.
         }
     }
 
@@ -97,8 +98,8 @@ internal sealed class ProcessApp(
     }
 
     /// <summary>
-    /// Calls a function through the process protocol. The method is not split up, because the
-    /// overhead of another async method would exceed the time needed to exchange the frames.
+    /// Calls a function through the process protocol. This is deliberately one long method, because
+    /// an additional async method would cost more time than the communication with the process.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<InvocationResult> CallAsync(

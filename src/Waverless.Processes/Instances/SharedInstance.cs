@@ -44,8 +44,8 @@ internal sealed class SharedInstance(
 
     /// <summary>
     /// Returns the process, and starts it if necessary. The caller is counted in
-    /// <see cref="ProcessInstance.Users"/>, and the process is not stopped until the caller
-    /// releases that count.
+    /// <see cref="ProcessInstance.Users"/>, which keeps the process running until the caller calls
+    /// <c>Users.Exit()</c>.
     /// </summary>
     /// <param name="ct">Cancels waiting for the process.</param>
     /// <param name="tells">

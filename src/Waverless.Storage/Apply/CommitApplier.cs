@@ -97,7 +97,7 @@ internal sealed class CommitApplier
 
         if (_batch.Count == records && IsErasure(commit))
         {
-            // The change log contains no values of the key, so there is nothing to erase. Do not
+            // The commit only erases past values of a key, and the change log contains none. Do not
             // assign a revision: each revision adds a change log record, which would push out an
             // older record.
             return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
@@ -283,10 +283,9 @@ internal sealed class CommitApplier
     }
 
     /// <summary>
-    /// Deletes an expired key, unless the key was overwritten after the operation's revision. Also
-    /// removes the key's entry from the deadline list, unless a newer value has the same deadline and
-    /// still needs the entry. An operation with revision 0 always removes the entry and never deletes
-    /// the key.
+    /// Deletes an expired key and removes its entry from the deadline list. The key is kept if it was
+    /// overwritten after the operation's revision. The entry is kept if the newer value has the same
+    /// deadline. An operation with revision 0 only removes the entry, and does so unconditionally.
     /// </summary>
     private void Expire(in CommitOperation o)
     {

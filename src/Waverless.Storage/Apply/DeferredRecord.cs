@@ -55,8 +55,8 @@ internal static class DeferredRecord
     }
 
     /// <summary>
-    /// Returns the counts for one stored value: 1 timer if the key identifies a timer, 1 idempotency
-    /// key if it identifies an idempotency record, otherwise all zeros.
+    /// Returns how much a stored value adds to the partition's counts: one timer, one idempotency
+    /// key, or nothing.
     /// </summary>
     public static DeferredCounts OfValue(KeyArea area, ReadOnlySpan<byte> key) =>
         area != KeyArea.System ? default
@@ -65,8 +65,8 @@ internal static class DeferredRecord
         : default;
 
     /// <summary>
-    /// Returns the counts for one event: 1 delayed message if the event is delayed, otherwise all
-    /// zeros. The key must not include the partition prefix.
+    /// Returns how much an event adds to the partition's counts: one delayed message if the event is
+    /// delayed, otherwise nothing. The key must not include the partition prefix.
     /// </summary>
     public static DeferredCounts OfEvent(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && key[0] == (byte)EventState.Delayed ? new(0, 1) : default;

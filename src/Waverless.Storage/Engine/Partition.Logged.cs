@@ -61,16 +61,16 @@ internal sealed partial class Partition
             var end = Apply(group, first);
             if (log.IsLost)
             {
-                // The results of the applied commits are unreliable, because the local copy of the
-                // partition may have been deleted while they were applied.
+                // The results are unreliable, because the local copy of the partition may have been
+                // deleted while the commits were being applied.
                 return;
             }
 
             if (_batch.Count > 0)
             {
-                // Publish the newest trimmed revision before the batch deletes the old records.
-                // Otherwise watchers could mistake the first remaining record for the start of the
-                // change log.
+                // Publish the revision up to which the change log is trimmed before the batch deletes
+                // those records. Otherwise watchers could mistake the first remaining record for the
+                // start of the change log.
                 Progress.Floor = _trimmer.TrimInto(_batch, State());
             }
 

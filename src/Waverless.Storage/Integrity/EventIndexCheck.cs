@@ -7,7 +7,8 @@ namespace Waverless.Storage.Integrity;
 
 /// <summary>
 /// Checks that every event record can be decoded and is reachable through the function registry. An
-/// event without a registry entry, or before the cursor of its entry, would never run.
+/// event would never run if its function has no registry entry, or if the event is positioned before
+/// the cursor that is stored in that entry.
 /// </summary>
 internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
 {

@@ -14,8 +14,9 @@ namespace Waverless.Storage.Logs;
 internal sealed class LogImport(EngineContext context, uint number) : ILogReader, IDisposable
 {
     /// <summary>
-    /// Number of bytes at the start of a checkpoint that are written in batches instead of table files.
-    /// For a small partition, batches are faster than syncing a file.
+    /// Number of bytes at the start of a checkpoint that are imported with write batches. Later data
+    /// can be bulk-loaded from table files. For a small partition, write batches are faster than
+    /// syncing a table file.
     /// </summary>
     public const int BatchedBytesMax = 16 * 1024 * 1024;
 

@@ -43,14 +43,15 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     public bool IsAnnounced { get; set; }
 
     /// <summary>
-    /// Whether the group's events may start before the log has confirmed the group. True if all events
-    /// are ready to run in this partition.
+    /// Whether the group's events may start before the shared log has confirmed the group. True if
+    /// the commits set no deadlines and all their events are local to this partition and in the state
+    /// Ready.
     /// </summary>
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 
     /// <summary>
     /// Reports the result of each applied commit before the shared log has confirmed the group. Only
-    /// functions that are allowed to continue early receive a result.
+    /// commits whose callers have requested an early result are affected.
     /// </summary>
     public void AnswerEarly()
     {

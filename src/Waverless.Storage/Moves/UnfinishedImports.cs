@@ -6,8 +6,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Moves;
 
 /// <summary>
-/// Marks the partition numbers of running imports, so that data that a crash leaves behind can be
-/// found and deleted.
+/// Marks the partition numbers of running imports, so that partly imported data can be found and
+/// deleted after a crash.
 /// </summary>
 internal static class UnfinishedImports
 {
@@ -25,9 +25,7 @@ internal static class UnfinishedImports
         context.Demand(batch, sync: false);
     }
 
-    /// <summary>
-    /// Adds an operation to a batch that deletes the marker of a partition's unfinished import.
-    /// </summary>
+    /// <summary>Adds the deletion of a partition's import marker to a batch.</summary>
     public static void Finish(RecordBatch batch, uint number) =>
         WriteKey(batch.Delete(KeyBytes), number);
 

@@ -5,10 +5,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// A small marker file that records the last write that the write-ahead log must contain. RocksDB
-/// stops reading at the first damaged record, so without the marker a damaged log would look like a
-/// shorter one. A timer writes the marker at most 20 ms after a commit, so that commits do not wait
-/// for this write. Thread-safe.
+/// A small marker file that records how far the write-ahead log must extend. RocksDB stops reading at
+/// the first damaged record, so without the marker a damaged log would look like a shorter one. A
+/// timer writes the marker at most 20 ms after a commit, so that commits do not wait for this write.
+/// Thread-safe.
 /// </summary>
 internal sealed class LogMark : IDisposable
 {
@@ -134,8 +134,8 @@ internal sealed class LogMark : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // Ignore the error. The marker file keeps the last recorded number and length of
-                // RocksDB's manifest.
+                // Ignore the error. The marker file keeps the previously recorded file number and
+                // length of RocksDB's manifest.
             }
         }
     }

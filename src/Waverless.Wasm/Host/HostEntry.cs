@@ -79,7 +79,7 @@ internal static unsafe class HostEntry
 
     private static nint NewTrap()
     {
-        // The failure is stored in the context, so the native message is never read.
+        // The trap's message is never read, because the actual failure is stored in the GuestContext.
         var message = "host"u8;
         fixed (byte* text = message)
         {

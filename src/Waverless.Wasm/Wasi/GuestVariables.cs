@@ -117,7 +117,9 @@ internal static class GuestVariables
         }
     }
 
-    /// <summary>Replaces zero characters, which would end the variable's value.</summary>
+    /// <summary>
+    /// Replaces NUL characters with spaces, because a NUL would end the variable's value.
+    /// </summary>
     private static string Plain(string text) => text.Replace('\0', ' ');
 
     private static string Text<T>(T number)

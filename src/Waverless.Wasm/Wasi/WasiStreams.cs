@@ -78,8 +78,9 @@ internal static class WasiStreams
     }
 
     /// <summary>
-    /// Returns the type of a stream. Streams that are written to the log count as terminals, so
-    /// that guests flush each line. The streams that carry a command's payload and result do not.
+    /// Returns the type of a stream. Streams that are written to the log are reported as terminals,
+    /// so that guests flush each line. The streams that carry a command's payload and result are not
+    /// reported as terminals.
     /// </summary>
     internal static WasiErrno GetStatus(GuestContext guest, ReadOnlySpan<RawValue> values)
     {

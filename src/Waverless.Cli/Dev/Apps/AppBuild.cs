@@ -41,7 +41,7 @@ internal sealed record AppBuild(string[] CommandLine, string Output)
     }
 
     /// <summary>
-    /// Runs the build. Returns the output of the program if it failed, otherwise null.
+    /// Runs the build command. Returns the command's output if the build failed, otherwise null.
     /// </summary>
     public async Task<string?> RunAsync(AppFolder app, CancellationToken ct)
     {

@@ -31,8 +31,8 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>
-    /// Waits for a change and then until there are no more changes for a while. Returns the changed
-    /// apps.
+    /// Waits until at least one app has changed and the changes have paused for
+    /// <paramref name="quiet"/>. Returns the changed apps.
     /// </summary>
     public async Task<IReadOnlyCollection<AppFolder>> TakeAsync(
         TimeSpan quiet,

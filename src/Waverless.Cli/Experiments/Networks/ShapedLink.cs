@@ -32,7 +32,8 @@ internal sealed class ShapedLink(NetworkLimits limits, TimeProvider time)
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>
-    /// Size of a chunk: the data for 1 ms, so that a large message does not block other connections.
+    /// Size of a chunk in bytes: about as much data as the link sends in 1 ms. Small chunks keep a
+    /// large message from blocking other connections.
     /// </summary>
     public int ChunkBytes { get; } =
         (int)Math.Clamp(limits.BytesPerSecond / 1_000, MinChunkBytes, MaxChunkBytes);

@@ -50,7 +50,8 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
             Encoding.UTF8.GetBytes(Text(PreviewBytes, 0))
         );
         preview = preview with { ContentType = "text/plain" };
-        // The JSON contains the HTML with escaped angle brackets.
+        // Search for the closing tag without its angle brackets, because they are escaped in the JSON
+        // response.
         await ExpectAsync(reads[0], "/strong");
         await ExpectAsync(list, $"Note {StoredNotes}");
         await ExpectAsync(search, $"Note {StoredNotes}");

@@ -97,8 +97,9 @@ internal sealed class ClusterEntry(
     }
 
     /// <summary>
-    /// Increments the start number in the store and then in the metadata, so that an older copy of
-    /// the store can be detected. Does nothing if the node is not in service.
+    /// Increments the node's start counter, first in its store and then in the cluster's metadata. An
+    /// outdated copy of the store can then be detected by its lower counter. Does nothing if the node
+    /// is not in service.
     /// </summary>
     /// <exception cref="StorageException">The metadata or the node's disk failed.</exception>
     public async Task CountAsync(CancellationToken ct)
@@ -147,8 +148,8 @@ internal sealed class ClusterEntry(
 
         foreach (var entry in entries)
         {
-            // An existing record may lack the store id, because the coordinator creates records from the
-            // cluster file.
+            // Records that the coordinator created from the cluster file have no store id. Replace
+            // them if the id is now known.
             var isThere = stores.TryGetValue(entry.Node, out var known);
             if (!isThere || (known == 0 && entry.Store != 0))
             {

@@ -116,8 +116,8 @@ internal sealed class CapabilitySet
     }
 
     /// <summary>
-    /// Returns whether a range ends within the app's keys. Removes the app prefix from
-    /// <paramref name="to"/>.
+    /// Returns whether the range end <paramref name="to"/> lies within the keys of
+    /// <paramref name="app"/>. If so, removes the app prefix from <paramref name="to"/>.
     /// </summary>
     private static bool InApp(ReadOnlySpan<byte> app, ref ReadOnlySpan<byte> to)
     {

@@ -10,7 +10,8 @@ namespace Waverless.Apps;
 internal static class SharingRules
 {
     /// <summary>
-    /// Returns the keys that an app shares with another app. Empty if the owner is not deployed.
+    /// Returns the keys that the app <paramref name="owner"/> shares with the app
+    /// <paramref name="user"/>. Empty if <paramref name="owner"/> is null (not deployed).
     /// </summary>
     public static ImmutableArray<AppShare> Shares(AppManifest? owner, string user) =>
         owner is null ? [] : [.. owner.Shares.Where(share => share.App == user)];
@@ -70,7 +71,7 @@ internal static class SharingRules
     }
 
     /// <summary>
-    /// End of error messages about writes to keys of other apps. Describes the expected settings.
+    /// Suggested fix that is appended to error messages about writes to keys of other apps.
     /// </summary>
     public const string ExpectedCommit =
         "expected 'commit: immediate', or only the operation 'get'";

@@ -103,8 +103,8 @@ internal sealed class DeadLetterIndex
     private readonly record struct Letter(long FailedMs, int Bytes, byte Priority);
 
     /// <summary>
-    /// The dead letters of one app. A node can have a million dead letters, so the entries contain
-    /// no references and no names.
+    /// The dead letters of one app. To save memory, the individual entries contain no object
+    /// references or strings: a node can have a million dead letters.
     /// </summary>
     private sealed class AppLetters
     {

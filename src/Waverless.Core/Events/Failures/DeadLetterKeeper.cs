@@ -42,8 +42,9 @@ internal sealed class DeadLetterKeeper : IDisposable
     public DeadLetterIndex Index { get; } = new();
 
     /// <summary>
-    /// Adds a new dead letter, and suspends its lane if the app has reached the size limit. Does
-    /// not block, because it can be called while the store processes a commit.
+    /// Adds a new dead letter, and suspends <paramref name="lane"/> if the app's dead letters have
+    /// reached the size limit. This method does not block, because it can be called while the store
+    /// processes a commit.
     /// </summary>
     public void Add(FunctionLane lane, DeadLetterId id, EventRecord record)
     {

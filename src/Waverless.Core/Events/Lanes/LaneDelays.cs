@@ -108,7 +108,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         HandOver([pending]);
     }
 
-    /// <summary>Starts to run the messages that are already on disk.</summary>
+    /// <summary>Schedules an immediate read of the delayed messages that are already on disk.</summary>
     public void Recover()
     {
         lock (_lock)

@@ -2,7 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <content>Keeps the events of an ordering key in their order.</content>
+/// <content>Ensures that events with the same ordering key run in order.</content>
 internal sealed partial class LaneQueue
 {
     private void Enqueue(PendingEvent pending)
@@ -30,8 +30,8 @@ internal sealed partial class LaneQueue
         !_passed.Contains(key) && (_held[key]?.Count ?? 0) == 0;
 
     /// <summary>
-    /// Returns whether further events that wait for an ordering key must stay on disk instead of in
-    /// memory.
+    /// Returns whether further events that wait for an ordering key must be left on disk and not be
+    /// kept in memory.
     /// </summary>
     private bool MustPass(in KvKey key) =>
         _passed.Contains(key)
@@ -41,8 +41,8 @@ internal sealed partial class LaneQueue
 
     private void BlockOrPass(PendingEvent pending)
     {
-        // Only events in the state Ready can be left on disk, because the scan that loads skipped
-        // events later reads no other state.
+        // Events that are left on disk are loaded later by a scan, which reads only the state Ready.
+        // Events in other states must therefore stay in memory.
         if (pending.State != EventState.Ready || !MustPass(pending.OrderingKey))
         {
             Block(pending);

@@ -93,11 +93,14 @@ internal static class RequestInput
         }
 
         var stored = RequestValuesJson.Read(call.Payload.Bytes.Slice(0, end));
-        // Ignore a user in the arguments, so that a calling function cannot impersonate a user.
+        // Ignore any user identity that the call's arguments contain, so that a calling function
+        // cannot impersonate a user.
         return HasArguments(call) ? stored with { User = null } : stored;
     }
 
-    /// <summary>Returns the payload of an invocation without the request values and query string.</summary>
+    /// <summary>
+    /// Returns the payload of an invocation without the route values, headers, user and query string.
+    /// </summary>
     public static Payload PayloadOf(Invocation call)
     {
         var hasArguments = HasArguments(call);
@@ -114,7 +117,9 @@ internal static class RequestInput
         return Payload.From(body, hasArguments ? null : call.Payload.ContentType);
     }
 
-    /// <summary>Returns the payload of a message without the request values and query string.</summary>
+    /// <summary>
+    /// Returns the payload of a message without the route values, headers, user and query string.
+    /// </summary>
     public static ReadOnlyMemory<byte> PayloadOf(EventRecord message)
     {
         var payload = message.Payload;

@@ -13,8 +13,8 @@ internal sealed class WaitingThreads(IGuestThreads threads)
 
     /// <summary>
     /// Records that a guest thread waits for a concurrency slot of a called function. Returns false
-    /// if the wait would cause a deadlock: all guest threads would wait for slots, while a call that
-    /// holds one of those slots waits for a thread.
+    /// if the wait would cause a deadlock. A deadlock occurs if all guest threads wait for slots
+    /// while a call that holds one of those slots waits for a thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

@@ -153,9 +153,9 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns the outcome for a run whose event was already completed by another run. This run has
-    /// no effects. For a batch, it is not known which event was completed, so each event of the
-    /// batch runs again on its own.
+    /// Returns the outcome of a run that is discarded because another run has already completed its
+    /// event. If the run had a batch of events, it is unknown which of them was completed, so each
+    /// event is retried separately.
     /// </summary>
     private FunctionOutcome EndedBefore() =>
         Call.Window is null || _call.Claim is not null

@@ -24,8 +24,9 @@ internal static class IdempotencyScope
         Of(Call, function.Function, principal, key);
 
     /// <summary>
-    /// Returns the system key for a message. Unless the message specifies a principal, the app's name
-    /// is the principal, so an app's functions and the host code share their idempotency keys.
+    /// Returns the system key for a message. If the message has no principal, callers pass the app's
+    /// name as <paramref name="principal"/>. The app's functions and the host code then share the
+    /// same idempotency keys.
     /// </summary>
     public static byte[] OfMessage(string principal, FunctionAddress target, string key) =>
         Of(Queued, target.Function, principal, key);

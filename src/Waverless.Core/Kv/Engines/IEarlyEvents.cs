@@ -1,9 +1,10 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// A storage engine that can announce the events of a commit before the commit is durable. A function may
-/// start early only if all its effects are later commits to the same partition, which fail if the earlier
-/// commit is lost. Other functions must wait until the commit is durable.
+/// A storage engine that can announce the events of a commit before the commit is durable. A function
+/// may process such an event early only if its sole effects are commits to the same partition. This
+/// is safe because those commits fail if the announced commit is lost. Other functions must wait
+/// until the announced commit is durable.
 /// </summary>
 internal interface IEarlyEvents
 {

@@ -8,9 +8,9 @@ using Waverless.Kv;
 namespace Waverless.Runtime;
 
 /// <summary>
-/// Extension methods that read or change many keys. With <c>Commit(CommitMode.Immediate)</c>, the
-/// changes are committed in several commits, and their number is not limited. In an atomic function,
-/// all changes commit together and must fit into one commit.
+/// Extension methods that read or change many keys. With <c>Commit(CommitMode.Immediate)</c>, any
+/// number of changes is allowed, and they are split into several commits. In an atomic function, all
+/// changes are committed together and must fit into one commit.
 /// </summary>
 public static class FunctionContextBulkExtensions
 {

@@ -43,8 +43,8 @@ internal sealed class LoadMonitor : IDisposable
     public Action<NodeLoad>? Tell { get; set; }
 
     /// <summary>
-    /// Resumes the periodic work because a function runs. If the work is not paused, this only
-    /// reads a field.
+    /// Resumes the monitor's periodic updates if they are paused. Called when a function runs. If the
+    /// updates are not paused, the call only reads a field.
     /// </summary>
     public void Wake()
     {

@@ -38,7 +38,7 @@ internal enum HistoryKind : byte
     /// <summary>Final error of a step.</summary>
     Failed = 34,
 
-    /// <summary>Error of an attempt after which the step runs again.</summary>
+    /// <summary>Error of a failed attempt. The step will be retried.</summary>
     Retrying = 35,
 
     /// <summary>End of a pause, a timeout, or the delay before an attempt.</summary>

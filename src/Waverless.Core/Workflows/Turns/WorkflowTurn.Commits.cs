@@ -63,8 +63,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Adds the new items of the history and their effects to the next commit. Returns false if some must
-    /// follow in another commit.
+    /// Adds the new history items and their effects to the next commit. Returns false if not all
+    /// items fit into that commit.
     /// </summary>
     private bool Save()
     {

@@ -249,7 +249,7 @@ internal sealed class YamlTreeReader
 }
 
 /// <summary>
-/// Thrown when a manifest uses a YAML feature that is not allowed or exceeds a limit.
+/// Thrown when a manifest exceeds a limit or uses a YAML feature that is not allowed.
 /// </summary>
 internal sealed class InvalidYamlException(string message, string? expected, int line, int column)
     : Exception(message)

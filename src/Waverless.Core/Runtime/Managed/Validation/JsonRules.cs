@@ -9,7 +9,7 @@ namespace Waverless.Runtime.Managed;
 
 /// <summary>
 /// Applies the validation attributes of a type to payloads that were read from JSON. The attributes
-/// come from the JSON metadata, so that this also works in native programs.
+/// come from the JSON metadata, so that validation also works with Native AOT.
 /// </summary>
 internal sealed class JsonRules
 {
@@ -35,7 +35,7 @@ internal sealed class JsonRules
 
     /// <summary>Checks a payload.</summary>
     /// <exception cref="InvocationRefusedException">
-    /// The payload, or a parameter that was checked before, is not valid.
+    /// The payload is not valid, or an earlier check found an invalid parameter of the function.
     /// </exception>
     public static void Check(FunctionContext context, object? payload, JsonTypeInfo type)
     {
@@ -120,7 +120,8 @@ internal sealed class JsonRules
             : null;
 
     /// <summary>
-    /// Returns the attributes of a property and, for records, of the constructor's parameter.
+    /// Returns the validation attributes of a property and of the matching constructor parameter, if
+    /// there is one.
     /// </summary>
     private static IEnumerable<ValidationAttribute> RulesOf(JsonPropertyInfo property) =>
         Of(property.AttributeProvider).Concat(Of(property.AssociatedParameter?.AttributeProvider));
