@@ -100,7 +100,7 @@ internal static class AppsCommand
             ">Dead letters"
         )
         {
-            Empty = "No apps are deployed. 'waverless deploy FOLDER' deploys one.",
+            Empty = "No apps are deployed. To deploy one, run 'waverless deploy FOLDER'.",
         };
         foreach (var app in answer.List("apps"))
         {

@@ -12,7 +12,7 @@ internal static class LogsCommand
 {
     private static readonly Option<bool> Follow = new("--follow", "-f")
     {
-        Description = "Continue with new lines until Ctrl+C",
+        Description = "Keep printing new lines until Ctrl+C",
     };
 
     private static readonly Option<string?> Level = new("--level")

@@ -156,7 +156,7 @@ internal sealed class ProcessApp(
                 : Fail(
                     InvocationStatus.TimedOut,
                     call,
-                    $"did not end by its deadline; its own limit is {call.Function.Limits.Timeout}."
+                    $"did not end by its deadline; its configured timeout is {call.Function.Limits.Timeout}."
                         + call.BlockedText
                 );
         }

@@ -57,7 +57,7 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
             )
             {
                 var detail =
-                    $"'node' is '{text}'; expected the id of a node, a whole number from 1.";
+                    $"'node' is '{text}'; expected a node id, which is a positive integer.";
                 await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, detail);
                 return;
             }
@@ -89,7 +89,7 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
             )
             {
                 var detail =
-                    $"'lifetime' is '{text}'; expected a time up to 7 days, such as 01:30:00.";
+                    $"'lifetime' is '{text}'; expected a duration of up to 7 days, such as 01:30:00.";
                 await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, detail);
                 return;
             }

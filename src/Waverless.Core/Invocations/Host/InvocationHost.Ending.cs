@@ -253,7 +253,7 @@ internal sealed partial class InvocationHost
             return _call.Cancellation.IsCancellationRequested
                 ? InvocationResult.Fail(
                     InvocationStatus.Cancelled,
-                    $"The caller of '{Call.Address}' disconnected before its commit."
+                    $"The caller of '{Call.Address}' disconnected before the function could commit."
                 )
                 : InvocationResult.Fail(
                     InvocationStatus.TimedOut,

@@ -102,7 +102,7 @@ internal sealed class RequestCarrier
             : new TransportError(
                 TransportErrorCode.HandlerFailed,
                 peer.Local.Id,
-                $"{peer.Local} replied with {bytes} bytes; {peer.Options.MessageBytesMax} are allowed"
+                $"{peer.Local} replied with {bytes} bytes; at most {peer.Options.MessageBytesMax} are allowed"
             );
 
     /// <summary>
