@@ -74,7 +74,7 @@ internal sealed class ClusterTriggerSwitch(
         await ReachAsync(await SayAsync(false, ct), ct);
 
     /// <summary>
-    /// Stores a pause or resume command for all nodes in the cluster's metadata. Returns the revision
+    /// Writes a cluster-wide pause or resume command to the cluster's metadata. Returns the revision
     /// of the command.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>

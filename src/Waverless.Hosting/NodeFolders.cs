@@ -6,8 +6,8 @@ namespace Waverless.Hosting;
 /// <summary>
 /// Paths of the node's files. A node without a data folder keeps app files in a temporary folder.
 /// That folder is created on first use, so a node that needs no app files can start on a read-only
-/// file system. A node whose data is in a database always uses a temporary folder, below the data
-/// folder if one is set.
+/// file system. A node that stores its data in a database always uses a temporary folder. If that
+/// node has a data folder, the temporary folder is created inside the data folder.
 /// </summary>
 internal sealed class NodeFolders : IDisposable
 {

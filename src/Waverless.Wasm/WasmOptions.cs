@@ -14,9 +14,9 @@ public sealed class WasmOptions
     public int InstancesMax { get; set; } = 1_000;
 
     /// <summary>
-    /// Memory of a finished instance, in bytes, that stays mapped for the next instance in the same
-    /// slot. New instances start fastest if this value is at least as large as the memory that
-    /// guests usually use. Each warm slot can keep this much memory.
+    /// Number of bytes of memory that stay mapped after an instance ends, for the next instance in
+    /// the same slot of the instance pool. New instances start fastest if this value is at least as
+    /// large as the memory that guests usually use. Each warm slot can keep this much memory.
     /// </summary>
     /// <value>
     /// Default: 4 MiB. With this value, a guest that uses 3 MB runs 5 times as fast as with 1 MiB.

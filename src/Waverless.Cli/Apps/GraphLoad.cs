@@ -4,7 +4,9 @@ using Waverless.Cli.Terminals;
 
 namespace Waverless.Cli.Apps;
 
-/// <summary>Labels with the current load of functions and edges in the graph.</summary>
+/// <summary>
+/// Labels that show the current load on the functions and edges of the function graph.
+/// </summary>
 /// <param name="Functions">Load of each function, by address.</param>
 /// <param name="Edges">Rate and backlog of each edge.</param>
 internal sealed record GraphLoad(
@@ -13,7 +15,7 @@ internal sealed record GraphLoad(
 )
 {
     /// <summary>
-    /// Reads the load from a node's JSON response. Returns an empty load if there is no response.
+    /// Creates the labels from a node's JSON response. The result is empty if there is no response.
     /// </summary>
     public static GraphLoad Read(JsonElement json) =>
         new(

@@ -118,7 +118,9 @@ internal static class NodeHost
         });
     }
 
-    /// <summary>Ignores signals, because the tool handles them.</summary>
+    /// <summary>
+    /// A host lifetime that ignores signals such as Ctrl+C, because the CLI handles them.
+    /// </summary>
     private sealed class ToolLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -33,8 +33,8 @@ internal static class CallLimits
     public static readonly TimeSpan AnswerGrace = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Additional time for the response of a node that runs an event. A node that answers later
-    /// counts as lost, and the event may then run twice at the same time.
+    /// Time after a function's timeout within which the node that runs an event must respond.
+    /// Otherwise, that node counts as lost, and the event may run twice at the same time.
     /// </summary>
     public static readonly TimeSpan EventGrace = TimeSpan.FromSeconds(10);
 

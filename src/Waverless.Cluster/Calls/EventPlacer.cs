@@ -13,7 +13,7 @@ namespace Waverless.Cluster.Calls;
 /// on a remote node if the function's affinity excludes the owner, or if the owner is busy and the
 /// scheduler selects another node. The function's commit on the remote node also completes the event,
 /// unless the event is already completed. If the remote node is lost, another node runs the event. If
-/// the function is still running after its deadline, the event waits for the function to end.
+/// the function is still running after its deadline, this node waits for the function to end.
 /// </summary>
 internal sealed class EventPlacer(
     NodePicker picker,
@@ -40,7 +40,8 @@ internal sealed class EventPlacer(
         var choice = picker.Allowed(function);
         if (!choice.IsAny)
         {
-            // No known node may run the function, for example because this node has just started.
+            // None of the known nodes is allowed to run the function. This can happen right after
+            // this node has started.
             return function.Affinity.IsOpen ? CallPlace.Here : CallPlace.Nowhere(choice.Reason);
         }
 
@@ -171,8 +172,8 @@ internal sealed class EventPlacer(
     }
 
     /// <summary>
-    /// Selects a new node for an event after the selected node was lost. If no other node may run the
-    /// event, selects this node, provided that the function's affinity allows this node.
+    /// Selects another node for an event after the previously selected node was lost. If no allowed node
+    /// is left, selects this node, unless the function's affinity restricts where the function runs.
     /// </summary>
     private CallPlace Next(DeployedFunction function, PartitionId home, HashSet<NodeId> lost)
     {

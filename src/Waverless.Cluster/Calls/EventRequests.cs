@@ -101,7 +101,7 @@ internal sealed class EventRequests(
             }
         }
 
-        // The function may continue after the request has been answered.
+        // Keep the app loaded, because the function may still run after this request is answered.
         function.App.EnterNested();
         var caller = CancellationTokenSource.CreateLinkedTokenSource(runner.Stopping);
         var running = RunToEndAsync(function, wire, pending, value, deadline, caller);
@@ -120,7 +120,7 @@ internal sealed class EventRequests(
         }
         catch (TimeoutException)
         {
-            // The function may have completed just after the timeout.
+            // Check again, because the function may have completed just after the timeout.
             if (!running.IsCompleted)
             {
                 _ = _overdue.KeepAsync(from, wire.Run, running);

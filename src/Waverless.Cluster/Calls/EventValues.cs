@@ -18,8 +18,8 @@ namespace Waverless.Cluster.Calls;
 internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
 {
     /// <summary>
-    /// Reads the event's key and returns a reply with its current value. Returns null if the value
-    /// is not sent with the event.
+    /// Reads the current value of the key that triggered an event. Returns null if the value should
+    /// not be sent with the event.
     /// </summary>
     public async ValueTask<GetReply?> ReadAsync(
         DeployedFunction function,
@@ -42,7 +42,7 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
         }
         catch (Exception failure) when (failure is StorageException or OperationCanceledException)
         {
-            // The node that runs the event reads the value itself.
+            // Send the event without the value. The node that runs the event then reads the value itself.
             return null;
         }
 

@@ -14,8 +14,8 @@ internal interface IPackageDepot
     string ActiveHash(string app);
 
     /// <summary>
-    /// Returns the active packages that were deployed at run time, and not by the host's code or
-    /// folders.
+    /// Returns the active packages that were uploaded at run time. Packages from the host's code or
+    /// folders are not included.
     /// </summary>
     IReadOnlyList<AppPackage> Uploaded();
 
@@ -27,8 +27,8 @@ internal interface IPackageDepot
     AppPackage Unpack(byte[] packed, string app);
 
     /// <summary>
-    /// Checks whether a version can run on this node, and performs the slow steps of its activation
-    /// in advance.
+    /// Checks whether a version of an app can run on this node, and performs the slow activation
+    /// steps in advance.
     /// </summary>
     /// <param name="package">The version.</param>
     /// <param name="mustStart">

@@ -4,7 +4,7 @@ using Waverless.Locks;
 
 namespace Waverless.Cluster.Locking;
 
-/// <summary>Converts waits for locks to messages and back.</summary>
+/// <summary>Converts information about waiting lock requests to messages and back.</summary>
 internal static class LockWaitCodec
 {
     public static InvocationId Encode(InvocationRef invocation) =>

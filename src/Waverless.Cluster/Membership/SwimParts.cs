@@ -28,7 +28,7 @@ internal sealed record SwimParts
 
     public required TaskScheduler Scheduler { get; init; }
 
-    /// <summary>A seeded random generator that only the membership uses.</summary>
+    /// <summary>A seeded random number generator that only the membership protocol uses.</summary>
     public required Random Random { get; init; }
 
     public required IMeterFactory Meters { get; init; }

@@ -38,7 +38,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
     /// <summary>
     /// Discards imports that have stalled. This node first renews its registration in the cluster's
-    /// metadata, so that the stalled moves cannot succeed later.
+    /// metadata. A renewal invalidates unfinished moves to this node, so a stalled move cannot
+    /// succeed later.
     /// </summary>
     /// <exception cref="StorageException">
     /// The store has failed, or the metadata is unavailable.
@@ -137,8 +138,9 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (parts.PartitionsOf(shards).Count > 0)
             {
-                // These partitions are left from an earlier move that could still succeed. Renewing
-                // this node's registration in the cluster's metadata makes that move fail.
+                // This node still has partitions of these shards from an earlier move, which could
+                // still succeed. Make that move fail by renewing this node's registration in the
+                // cluster's metadata.
                 await parts.Follower.GreetAsync(ct);
                 if (shards.Any(IsOwn))
                 {

@@ -18,7 +18,7 @@ internal sealed class PeerClient(ITransport transport, PeerBook book, NodeId sel
     /// <param name="trace">The trace context that the request continues.</param>
     /// <param name="connectTimeout">The timeout for connecting. Null for the default.</param>
     /// <param name="payload">
-    /// A large field that <paramref name="request"/> does not contain.
+    /// A large bytes field that is appended to the serialized <paramref name="request"/>.
     /// </param>
     public async ValueTask<PeerAnswer<T>> AskAsync<T>(
         NodeId to,

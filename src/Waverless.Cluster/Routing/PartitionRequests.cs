@@ -314,8 +314,8 @@ internal sealed class PartitionRequests(
             };
         }
 
-        // The metadata is served immediately. The other nodes need it to become ready, and the
-        // coordinator may wait for them.
+        // The metadata partition is served even before this node is ready. Other nodes cannot become
+        // ready without the metadata, and the coordinator may be waiting for those nodes.
         return ready.IsCompletedSuccessfully || !Shards.CanMove(partition)
             ? null
             : new Refusal

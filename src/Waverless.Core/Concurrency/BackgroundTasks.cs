@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.Concurrency;
 
 /// <summary>
-/// Runs the background work of a node on the node's scheduler and clock. Work that is repeated or
-/// waits checks <see cref="IsStopping"/> and ends when the node stops.
+/// Runs the background work of a node on the node's scheduler and clock. Work that loops or waits
+/// must check <see cref="IsStopping"/> and end when the node stops.
 /// </summary>
 /// <param name="time">Clock of the node.</param>
 /// <param name="scheduler">Runs the work.</param>

@@ -21,7 +21,9 @@ internal sealed class InFlight
     /// <summary>Whether the resource is closed and rejects new users.</summary>
     public bool IsClosed => Volatile.Read(ref _state) >= Closed;
 
-    /// <summary>Adds a user. Returns false if the resource is closed.</summary>
+    /// <summary>
+    /// Counts one more user of the resource. Returns false if the resource is closed.
+    /// </summary>
     public bool TryEnter()
     {
         if (Interlocked.Increment(ref _state) < Closed)

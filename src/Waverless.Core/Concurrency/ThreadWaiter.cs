@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Concurrency;
 
 /// <summary>
-/// Blocks threads of synchronous guests until an asynchronous operation has completed. A guest
-/// thread releases its processor permit while it waits. No other code blocks a thread for this
-/// purpose.
+/// Blocks the thread of a synchronous guest until an asynchronous operation has completed. While the
+/// thread waits, another guest can use the processor. Guest threads wait for asynchronous operations
+/// only through this class.
 /// </summary>
 [SuppressMessage(
     "Usage",

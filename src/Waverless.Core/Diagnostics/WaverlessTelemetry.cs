@@ -112,7 +112,8 @@ public static class WaverlessTelemetry
     public const string InstancesPlanned = "waverless.instance.planned";
 
     /// <summary>
-    /// Counter: apps that were warmed because a chain of calls was likely to reach them.
+    /// Counter: apps that were warmed up in advance, because a chain of function calls was likely to
+    /// reach them.
     /// </summary>
     public const string ChainsAhead = "waverless.chain.ahead";
 
@@ -147,7 +148,7 @@ public static class WaverlessTelemetry
     public const string EventAge = "waverless.event.age";
 
     /// <summary>
-    /// Gauge in bytes: size of the events that an app's fullest lane holds in memory, by app.
+    /// Gauge in bytes: memory that the fullest event queue of an app uses for events, by app.
     /// </summary>
     public const string LaneBytes = "waverless.event.lane.size";
 
@@ -160,10 +161,10 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: active watches.</summary>
     public const string Watches = "waverless.watch.count";
 
-    /// <summary>Gauge: threads for synchronous guests.</summary>
+    /// <summary>Gauge: threads in the pool that runs synchronous functions.</summary>
     public const string GuestThreads = "waverless.thread.count";
 
-    /// <summary>Gauge: work items that wait for a thread for synchronous guests.</summary>
+    /// <summary>Gauge: work items queued in the thread pool that runs synchronous functions.</summary>
     public const string GuestQueue = "waverless.thread.queue";
 
     /// <summary>Gauge: timers in an app's fullest partition, by app.</summary>
@@ -187,7 +188,7 @@ public static class WaverlessTelemetry
     public const string SuspendedFunctions = "waverless.event.suspended";
 
     /// <summary>
-    /// Gauge: runs of events that have exceeded their time limit and are still running, by app.
+    /// Gauge: event-triggered invocations that are still running after their time limit, by app.
     /// </summary>
     public const string OverdueRuns = "waverless.event.overdue";
 
@@ -200,12 +201,12 @@ public static class WaverlessTelemetry
     public const string DeadLettersRemoved = "waverless.deadletter.removed";
 
     /// <summary>
-    /// Gauge: events in the memory of lanes, by app and state (ready, postponed or delayed).
+    /// Gauge: queued events that are held in memory, by app and state (ready, postponed or delayed).
     /// </summary>
     public const string EventMemory = "waverless.event.memory";
 
     /// <summary>
-    /// Gauge: lanes of long-running functions, by state (running, or waiting for a thread).
+    /// Gauge: event queues of long-running functions, by state (running, or waiting for a thread).
     /// </summary>
     public const string LongDrains = "waverless.event.long_drains";
 

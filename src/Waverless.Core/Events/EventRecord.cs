@@ -258,8 +258,8 @@ public sealed record EventRecord
         utf8.IsEmpty ? null : Encoding.UTF8.GetString(utf8);
 
     /// <summary>
-    /// Reads the identity of an event from another partition. Returns false if the bytes are
-    /// malformed.
+    /// Reads the identity of an event that was created in another partition. Returns false if the
+    /// bytes are malformed.
     /// </summary>
     internal static bool TryReadSource(
         scoped ref ReadOnlySpan<byte> rest,

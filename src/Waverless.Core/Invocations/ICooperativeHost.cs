@@ -1,8 +1,8 @@
 namespace Waverless.Invocations;
 
 /// <summary>
-/// A host that lets guests share processors. Runtimes that can interrupt running code call
-/// <see cref="TakeTurns"/> at intervals.
+/// A host whose guests take turns on the available processors. Runtimes that can interrupt running
+/// code call <see cref="TakeTurns"/> periodically.
 /// </summary>
 internal interface ICooperativeHost
 {

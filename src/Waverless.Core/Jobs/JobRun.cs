@@ -1,6 +1,6 @@
 namespace Waverless.Jobs;
 
-/// <summary>One attempt of a job whose event belongs to this node.</summary>
+/// <summary>One attempt to run a job in a partition that this node owns.</summary>
 /// <param name="startedAt">Start time of the attempt. Null if the job was already cancelled.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
 internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) : IDisposable
@@ -29,7 +29,7 @@ internal sealed class JobRun(DateTimeOffset? startedAt, CancellationToken ends) 
         }
         catch (ObjectDisposedException)
         {
-            // The function has just ended.
+            // The function has just ended, so there is nothing to cancel.
         }
     }
 

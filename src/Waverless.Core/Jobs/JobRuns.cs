@@ -154,7 +154,9 @@ internal sealed class JobRuns(
         }
     }
 
-    /// <summary>Starts to look for jobs that other nodes have cancelled.</summary>
+    /// <summary>
+    /// Starts polling the running jobs for cancellations that were requested on other nodes.
+    /// </summary>
     private void Watch()
     {
         if (isShared && Interlocked.Exchange(ref _isWatching, 1) == 0)

@@ -74,9 +74,9 @@ public static class KvStoreBulkExtensions
     }
 
     /// <summary>
-    /// Commits the changes for any number of items, in several commits. While the app has too many
-    /// waiting events, the method waits. If it is interrupted, the changes of the first items have
-    /// taken effect.
+    /// Commits the changes for any number of items, in several commits. The method waits while the
+    /// app has too many waiting events. If the method is interrupted, the changes that it has already
+    /// committed stay in effect.
     /// </summary>
     /// <typeparam name="T">Type of the items.</typeparam>
     /// <param name="store">Store of the app.</param>

@@ -7,11 +7,10 @@ using Waverless.Kv;
 namespace Waverless.Locks;
 
 /// <summary>
-/// Manages leased locks with fencing tokens. The node that owns a key's partition decides in memory
-/// which invocation holds the lock. The lock is also stored as a record with a deadline in that
-/// partition, and each commit of the holder requires that the record exists. The locks of functions
-/// are renewed until they are released. Locks on keys of other nodes are requested through
-/// <see cref="IRemoteLocks"/>.
+/// Manages leased locks with fencing tokens. The node that owns a key's partition grants the key's lock
+/// and tracks the holder in memory. The lock is also stored in that partition as a record with a deadline.
+/// The holder's commits succeed only while this record exists. Locks held by functions are renewed until
+/// they are released. Locks on keys of other nodes are requested through <see cref="IRemoteLocks"/>.
 /// </summary>
 internal sealed partial class LockLeases
 {
@@ -161,8 +160,8 @@ internal sealed partial class LockLeases
         );
         try
         {
-            // Awaited directly, so that the invocation continues on its own scheduler and not on
-            // the thread pool.
+            // Await this task without a wrapper, so that the invocation continues on its own
+            // scheduler and not on the thread pool.
             await holder.Turn;
         }
         catch (OperationCanceledException)

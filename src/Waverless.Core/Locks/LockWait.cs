@@ -3,7 +3,7 @@ using Waverless.Invocations;
 namespace Waverless.Locks;
 
 /// <summary>
-/// A function that waits for a lock. The lock can belong to a different node than the function.
+/// An invocation that waits for a lock. The invocation and the lock can be on different nodes.
 /// </summary>
 /// <param name="BootId">Boot id of the node that manages the lock.</param>
 /// <param name="Number">Number of the wait on that node.</param>
@@ -25,8 +25,7 @@ internal sealed record LockWait(
     public InvocationRef Waiter => Chain[0];
 
     /// <summary>
-    /// Returns a cycle of waits that block each other. Returns null if all waits can end without
-    /// intervention.
+    /// Finds a deadlock: a cycle of lock requests that block each other. Returns null if there is none.
     /// </summary>
     public static List<LockWait>? FindCircle(IEnumerable<LockWait> waits)
     {

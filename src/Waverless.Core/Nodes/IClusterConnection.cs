@@ -26,7 +26,7 @@ internal interface IClusterConnection : IDisposable
     IRemoteLocks Locks { get; }
 
     /// <summary>
-    /// Reports the progress of cascades to other nodes on which callers wait for these cascades.
+    /// Reports the progress of a cascade to the node on which a caller waits for that cascade.
     /// </summary>
     ICascadeReporter Cascades { get; }
 

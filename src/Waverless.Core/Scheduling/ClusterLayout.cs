@@ -4,8 +4,8 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Values that depend on the nodes of a cluster, their slots and their weights, but not on their
-/// load. They are computed once for each view of the cluster. Immutable.
+/// Precomputed scheduling data that depends on the slots and weights of a cluster's nodes, but not on
+/// the nodes' load. The data is computed once for each view of the cluster. Immutable.
 /// </summary>
 internal sealed class ClusterLayout
 {

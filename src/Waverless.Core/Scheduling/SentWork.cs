@@ -3,10 +3,10 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Estimates how much of the work that a scheduler has sent to each node is not completed yet.
-/// Unlike the nodes' load reports, the estimate is always current. It uses one leaky bucket per
-/// node, which drains at the rate at which the node completes this scheduler's work. Nodes whose
-/// ids are equal modulo <see cref="NodesMax"/> share a bucket. Thread-safe without locks.
+/// Estimates the unfinished work that a scheduler has sent to each node. Unlike the nodes' load
+/// reports, the estimate is always current. Each node has a leaky bucket, which drains as fast as the
+/// node completes this scheduler's work. Nodes whose ids are equal modulo <see cref="NodesMax"/>
+/// share a bucket. Thread-safe without locks.
 /// </summary>
 internal sealed class SentWork
 {
@@ -48,8 +48,8 @@ internal sealed class SentWork
 
     private static float Left(ulong bucket, uint now, float drained)
     {
-        // The difference is signed, so that a slightly older timestamp from another thread does not look like
-        // a long elapsed time and empty the bucket.
+        // Another thread may have stored a slightly later timestamp. Use a signed difference, because
+        // an unsigned one would wrap around to a very long time and reduce the remaining work to 0.
         var passed = Math.Max(0, (int)(now - (uint)(bucket >> 32)));
         var work = BitConverter.UInt32BitsToSingle((uint)bucket);
         return Math.Max(0, work - (passed * drained / (float)TicksPerMs));

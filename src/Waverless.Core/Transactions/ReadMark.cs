@@ -5,7 +5,7 @@ namespace Waverless.Transactions;
 /// <param name="Number">Revision number of the value. 0 if the revision does not matter.</param>
 internal readonly record struct ReadMark(ReadKind Kind, ulong Number)
 {
-    /// <summary>Returns the state of a key as a read has found it.</summary>
+    /// <summary>Creates a <see cref="ReadMark"/> from the result of reading a key.</summary>
     public static ReadMark OfRead(bool found, ulong number) =>
         found ? new ReadMark(ReadKind.Revision, number) : new ReadMark(ReadKind.Absent, 0);
 }
@@ -13,7 +13,7 @@ internal readonly record struct ReadMark(ReadKind Kind, ulong Number)
 /// <summary>Kind of a <see cref="ReadMark"/>.</summary>
 internal enum ReadKind
 {
-    /// <summary>The key has a value of any revision.</summary>
+    /// <summary>The key has a value. The value's revision does not matter.</summary>
     Present,
 
     /// <summary>The key has no value.</summary>

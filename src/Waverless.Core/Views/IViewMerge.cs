@@ -6,7 +6,9 @@ namespace Waverless.Views;
 /// <summary>Merges the results of several nodes.</summary>
 internal interface IViewMerge
 {
-    /// <summary>Whether the merged result itself lists the nodes that are down.</summary>
+    /// <summary>
+    /// Whether <see cref="Write"/> reports the nodes that are down, so that the caller need not list them.
+    /// </summary>
     bool NamesCountedOut => false;
 
     /// <summary>Writes the properties of the merged object.</summary>

@@ -24,7 +24,8 @@ internal sealed record MemberUse(
     public IEnumerable<IParameterSymbol> Parameters => (Member as IMethodSymbol)?.Parameters ?? [];
 
     /// <summary>
-    /// Whether the member is a method of the workflow context that only workflow code can call.
+    /// Whether the member is a workflow context method that is valid only in workflow code, such as
+    /// <c>Step</c> or <c>Sleep</c>.
     /// </summary>
     public bool IsRecorded =>
         Member.ContainingType.IsContext()

@@ -180,8 +180,8 @@ internal sealed class WorkflowCode
     }
 
     /// <summary>
-    /// Records which code runs a delegate. A delegate counts as neither workflow code nor step code
-    /// if it is stored, returned, or passed to a method that could pass it to <c>Step</c>.
+    /// Records the code that invokes a delegate. A delegate counts as neither workflow code nor step
+    /// code if it is stored, returned, or passed to a method that could forward it to <c>Step</c>.
     /// </summary>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {

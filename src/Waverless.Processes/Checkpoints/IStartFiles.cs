@@ -35,7 +35,7 @@ internal interface IStartFiles
     Task<bool> MakeAsync(CancellationToken ct);
 
     /// <summary>Installs startup cache files that another node has created.</summary>
-    /// <param name="folder">Folder with the files. It may be moved.</param>
+    /// <param name="folder">Folder with the files. The method may move the folder or its files.</param>
     /// <exception cref="InvalidDataException">
     /// The folder does not contain the expected files.
     /// </exception>

@@ -44,8 +44,8 @@ internal sealed class GuardedProcess : IDisposable
     public Task<int> Exited { get; }
 
     /// <summary>
-    /// Resource limits that the process has reached, and its last output. They usually explain why
-    /// it ended.
+    /// Text with the resource limits that the process has reached and its last lines of output. This
+    /// text usually explains why the process ended.
     /// </summary>
     public string LastWords => _reached + _last.Quote();
 

@@ -40,9 +40,9 @@ internal static class RegistryStatements
         """;
 
     /// <summary>
-    /// Returns the version of the shard owners, and the timeline of the database server. The
-    /// timeline changes when a standby is promoted. It is the first part of the current WAL file's
-    /// name.
+    /// Returns the version of the shard assignment, and the timeline of the database server. The
+    /// timeline changes when a standby is promoted. The query reads the timeline from the name of the
+    /// current WAL file.
     /// </summary>
     public const string ReadVersion = """
         SELECT version, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM wv_cluster

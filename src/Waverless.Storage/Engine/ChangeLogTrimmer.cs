@@ -36,9 +36,9 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
     }
 
     /// <summary>
-    /// Adds the deletion of old records to a batch if the change log exceeds its limit by at least an
-    /// eighth. Used for partitions with a shared log, because every write must go through that log.
-    /// Returns the newest revision that is no longer in the change log once the batch is written.
+    /// Adds deletions of old records to a batch if the change log exceeds its limit by at least an eighth.
+    /// Used for partitions with a shared log, where every write must go through the shared log. Returns
+    /// the newest revision that will be missing from the change log after the batch is written.
     /// </summary>
     public ulong TrimInto(RecordBatch batch, PartitionState state)
     {

@@ -28,7 +28,8 @@ internal sealed unsafe class RocksCursor : KeyCursor
     {
         _database = database;
 
-        // The native iterator uses this memory until it is destroyed.
+        // Copy the bounds to native memory, because the native iterator reads them throughout its
+        // lifetime.
         _bounds = (byte*)NativeMemory.Alloc((nuint)(from.Length + to.Length + 1));
         from.CopyTo(new Span<byte>(_bounds, from.Length));
         to.CopyTo(new Span<byte>(_bounds + from.Length, to.Length));

@@ -16,8 +16,9 @@ internal static class NodeMeters
     public const int SeriesMax = 10_000;
 
     /// <summary>
-    /// Maximum number of series for metrics without the labels app and function. Other labels have fewer
-    /// values. OpenTelemetry allocates memory for all series of a metric in advance.
+    /// Maximum number of series for metrics without the labels <c>app</c> and <c>function</c>. These
+    /// metrics need few series. A low limit saves memory, because OpenTelemetry allocates all series
+    /// in advance.
     /// </summary>
     private const int NodeSeries = 100;
 

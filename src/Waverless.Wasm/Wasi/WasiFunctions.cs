@@ -81,7 +81,7 @@ internal static class WasiFunctions
             ("sock_shutdown", "ii:i"),
         }.Select(entry => Define(entry.Name, entry.Signature, Refuse));
 
-    /// <summary>Rejects functions that would change a file.</summary>
+    /// <summary>Returns an error for WASI calls that would change a file.</summary>
     private static WasiErrno Refuse(GuestContext guest, ReadOnlySpan<RawValue> values) =>
         WasiFiles.Of(guest, values[0].I32) is null ? WasiErrno.BadDescriptor : WasiErrno.ReadOnly;
 

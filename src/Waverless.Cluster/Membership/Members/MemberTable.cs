@@ -82,8 +82,8 @@ internal sealed class MemberTable(NodeId self, Random random)
     }
 
     /// <summary>
-    /// Returns a node's position on the hash ring. The finalizer of SplitMix64 computes it from the
-    /// node's id, so that nodes with adjacent ids are not neighbors.
+    /// Returns a node's position on the hash ring. The node's id is hashed with SplitMix64, so that
+    /// consecutive ids are spread over the ring.
     /// </summary>
     private static ulong RingKey(NodeId id)
     {

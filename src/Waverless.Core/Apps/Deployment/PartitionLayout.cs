@@ -44,8 +44,8 @@ internal sealed class PartitionLayout
         Count == other.Count && Rules.SequenceEqual(other.Rules);
 
     /// <summary>
-    /// Returns the partitions of the earlier layout that may contain keys whose partition has
-    /// changed.
+    /// Returns the partitions of <paramref name="before"/> that may contain keys that belong to a
+    /// different partition in this layout.
     /// </summary>
     public IEnumerable<int> PartitionsMovedFrom(PartitionLayout before)
     {
@@ -56,8 +56,8 @@ internal sealed class PartitionLayout
     }
 
     /// <summary>
-    /// Returns prefixes that cover all keys that the app uses and whose partition has changed. The
-    /// prefixes do not overlap.
+    /// Returns non-overlapping prefixes that cover the keys whose partition has changed. Only keys
+    /// that the app uses are considered.
     /// </summary>
     /// <param name="before">The earlier layout.</param>
     /// <param name="used">Patterns of the keys that the app uses.</param>
@@ -85,7 +85,7 @@ internal sealed class PartitionLayout
 
     /// <summary>
     /// Describes this layout in the syntax of a manifest. If <paramref name="other"/> has the same
-    /// number of partitions, the rules that it also contains are omitted.
+    /// number of partitions, rules that both layouts contain are omitted.
     /// </summary>
     public string Describe(PartitionLayout other)
     {

@@ -4,8 +4,8 @@ namespace Waverless.Apps;
 /// <param name="App">Name of the app that gets access.</param>
 /// <param name="Pattern">Pattern of the shared keys, without an app prefix.</param>
 /// <param name="Operations">
-/// Operations that the other app may perform. <see cref="KeyOperations.Get"/> also allows its
-/// functions to be triggered by changes of the keys.
+/// Operations that the other app may perform. With <see cref="KeyOperations.Get"/>, changes to the
+/// keys may also trigger functions of the other app.
 /// </param>
 public sealed record AppShare(string App, KeyPattern Pattern, KeyOperations Operations)
 {

@@ -7,11 +7,11 @@ namespace Waverless.Apps.Packaging;
 /// Formats a manifest as text for the package hash. Settings appear in a fixed order, one per line.
 /// </summary>
 /// <remarks>
-/// Settings that newer releases added are included only if they are set, so that existing packages
-/// keep their hash. For the same reason, the text never includes <c>idempotent</c>, <c>retry</c>,
-/// <c>batch</c>, <c>history</c>, <c>quota</c>, <c>scheduler</c> or <c>answer</c>. Apps with a
-/// manifest file still get a new hash when these settings change, because the hash includes the
-/// file. Apps that consist of .NET delegates keep their hash.
+/// Existing packages must keep their hash. Settings that were added in newer releases are therefore
+/// included only if they are set, and these settings are never included: <c>idempotent</c>,
+/// <c>retry</c>, <c>batch</c>, <c>history</c>, <c>quota</c>, <c>scheduler</c> and <c>answer</c>.
+/// Changing one of them still changes the hash of an app with a manifest file, because the hash
+/// includes that file. It does not change the hash of an app that consists of .NET delegates.
 /// </remarks>
 internal static class ManifestText
 {

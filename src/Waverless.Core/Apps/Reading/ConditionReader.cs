@@ -38,7 +38,8 @@ internal sealed class ConditionReader(
     }
 
     /// <summary>
-    /// Returns the grant for an index. Adds an error and returns null if the index is not valid.
+    /// Returns the item of <c>kvs</c> at the index that an entry specifies. Adds an error and returns
+    /// null if the index is not valid.
     /// </summary>
     public KeyPatternGrant? Grant(YamlEntry entry)
     {

@@ -22,8 +22,8 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     public List<YamlScalar> Receivers { get; } = [];
 
     /// <summary>
-    /// Functions of this app whose dead letters trigger other functions. The names are checked after
-    /// all functions were read.
+    /// Names of this app's functions whose dead letters trigger other functions. The names are
+    /// checked after all functions have been read.
     /// </summary>
     public List<YamlScalar> Failing { get; } = [];
 

@@ -27,7 +27,9 @@ internal sealed class RunSum
         HasTimes |= count > 0;
     }
 
-    /// <summary>Adds the number of failures and cold starts among the invocations.</summary>
+    /// <summary>
+    /// Adds failures and cold starts to the sum. The number of invocations does not change.
+    /// </summary>
     public void AddOutcomes(long failures, long coldStarts)
     {
         Failures += failures;

@@ -3,20 +3,20 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks for each priority up to which position the events of a lane are in memory. Later events
-/// are on disk and are read in the order of their positions. Not thread-safe: callers hold the lock
-/// of the lane.
+/// Tracks which events of a lane (a function's event queue) are in memory. For each priority, the
+/// events up to a certain position have been loaded. Later events are only on disk and are read in
+/// the order of their positions. Not thread-safe: callers must hold the lane's lock.
 /// </summary>
 internal sealed class LaneFrontier
 {
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // The first priority, in numeric order, whose events have not been read from disk since the
-    // restart. 256 if the events of all priorities have been read.
+    // Priorities from this number upward have not been read from disk since the node started. 256 if
+    // all priorities have been read.
     private int _unknownFrom = byte.MaxValue + 1;
 
-    // Priority at which the current read started.
+    // Priority at which the current read from disk started.
     private int _reading;
 
     /// <summary>Whether there may be events that are only on disk.</summary>
@@ -34,8 +34,8 @@ internal sealed class LaneFrontier
     }
 
     /// <summary>
-    /// Adds the position of an event that was just committed. Returns false if the event must not be
-    /// added to memory: either it stays on disk for now, or a read from disk has already loaded it.
+    /// Records the position of an event that was just committed. Returns true if the caller should add the
+    /// event to memory. Returns false if the event stays on disk for now or was already loaded from disk.
     /// </summary>
     public bool TryAdvance(in EventPosition position, bool hasRoom)
     {
@@ -90,7 +90,8 @@ internal sealed class LaneFrontier
     /// <summary>Ends a read after all positions of its page have been added.</summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // If the last record of the page was unreadable, its position has not been added yet.
+        // Add the position of the page's last record, which is still missing if that record was
+        // unreadable.
         if (last != default)
         {
             TryAdvanceByRead(last);

@@ -80,8 +80,8 @@ internal sealed class PendingEvent
     public bool IsBehind { get; set; }
 
     /// <summary>
-    /// Returns whether another event can join a batch that starts with this event. Both events must be
-    /// in the same cascade, so that a caller never waits for events of another cascade.
+    /// Returns whether another event can join a batch that starts with this event. Both events must
+    /// be in the same cascade, so that a caller that waits for one cascade is not delayed by another.
     /// </summary>
     public bool SharesWindow(PendingEvent other) =>
         !RunsAlone

@@ -173,8 +173,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>
-    /// Writes the status of a job in the target partition, before the event can run there. Has no
-    /// effect if the status exists.
+    /// If an event runs a job, writes the job's status to the target partition before the event is
+    /// sent there. Has no effect if the status already exists.
     /// </summary>
     private async ValueTask AnnounceAsync(PartitionId home, EventRecord record, OutboxTarget target)
     {
@@ -190,7 +190,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>
-    /// Adds an event to the commit for its target. Returns whether the event is a delayed message.
+    /// Adds an event to a commit in the event's target partition. Returns whether the event is a
+    /// delayed message.
     /// </summary>
     private bool Accept(
         Commit accept,

@@ -104,8 +104,8 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     }
 
     /// <summary>
-    /// Prevents all further events from starting in this process, including the events of commits
-    /// that are being written.
+    /// Prevents any further event from starting in this process. This also applies to events whose
+    /// commits are still being written.
     /// </summary>
     public void End() => parts.Switch.End();
 

@@ -3,7 +3,8 @@ using Waverless.Concurrency;
 namespace Waverless.Events;
 
 /// <summary>
-/// Runs the events of lanes on guest threads or, for asynchronous functions, on the scheduler.
+/// Runs the events in lanes (the event queues of functions). Synchronous functions run on guest
+/// threads, and asynchronous functions run on the node's task scheduler.
 /// </summary>
 internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGuestThreads threads)
     : ILaneDispatcher
@@ -51,8 +52,8 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     public bool TryQueue(IThreadWork work) => threads.TryQueue(work);
 
     /// <summary>
-    /// Called when a lane of a long-running function releases its guest thread. Starts the next lane
-    /// that waits for a thread for long-running work.
+    /// Called when the lane of a long-running function releases its guest thread. If the lane of
+    /// another long-running function is waiting for a thread, starts that lane.
     /// </summary>
     public void EndLongDrain()
     {

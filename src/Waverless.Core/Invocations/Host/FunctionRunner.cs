@@ -143,11 +143,12 @@ internal sealed class FunctionRunner
 
         if (!function.App.Loaded.Traits.RunsSynchronously)
         {
-            // An asynchronous function handles its conflicts in EndLaterAsync.
+            // EndLaterAsync already reruns an asynchronous function after a commit conflict.
             return running;
         }
 
-        // Run a synchronous guest again on the current thread, if it is a guest thread.
+        // After a commit conflict, a synchronous function must run again. Use the current thread if
+        // it is a guest thread.
         return _threads.IsGuestThread
             ? RerunAsync(Waiter.Wait(running), function, call)
             : RerunLaterAsync(running, function, call);

@@ -22,8 +22,8 @@ internal sealed partial class InvocationHost
         var logger = runner.LoggerOf(Function.Address);
         var text = message.Length <= LogMessageCharsMax ? message : message[..LogMessageCharsMax];
 
-        // A function can log from several threads. _blobReaders is reused as the lock, because allocating a
-        // lock for each invocation would cost more than writing a log line.
+        // A function can log from several threads. Lock on the existing _blobReaders object, to avoid
+        // allocating a lock object for each invocation.
         lock (_blobReaders)
         {
             Keep(level, message);
@@ -62,7 +62,9 @@ internal sealed partial class InvocationHost
         return _secrets?.Mask(text) ?? text;
     }
 
-    /// <summary>Adds a line to the history, regardless of the host's log levels.</summary>
+    /// <summary>
+    /// Adds a log line to the invocation history, regardless of the host's log levels.
+    /// </summary>
     private void Keep(LogLevel level, string message)
     {
         if (

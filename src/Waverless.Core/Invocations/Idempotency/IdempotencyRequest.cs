@@ -39,7 +39,10 @@ internal readonly record struct IdempotencyRequest(
             ? $"{request.Trigger}:{principal}"
             : $"{request.Trigger}:";
 
-    /// <summary>Returns the reason why the key cannot be used. Null if it can.</summary>
+    /// <summary>
+    /// Returns an error result if the idempotency key cannot be used for this call. Otherwise,
+    /// returns null.
+    /// </summary>
     public InvocationResult? Refuse(DeployedFunction function)
     {
         var wrong = IdempotencyLimits.Refuse(Key) ?? IdempotencyLimits.RefusePrincipal(Principal);

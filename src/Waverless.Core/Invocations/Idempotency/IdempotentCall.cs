@@ -25,7 +25,7 @@ internal sealed class IdempotentCall(
     public byte[] RecordKey { get; } = recordKey;
 
     /// <summary>
-    /// Key of a second record, which contains the normalized hash of a JSON payload. Earlier
+    /// Key of an additional record that stores a hash of the normalized JSON payload. Earlier
     /// versions of Waverless ignore this record.
     /// </summary>
     public byte[] MeaningKey { get; } = [.. "json/"u8, .. recordKey];

@@ -17,8 +17,8 @@ public ref struct CommitOperation
     public KeyArea Area { get; internal set; }
 
     /// <summary>
-    /// Key of a condition or mutation, or first key of a range. For an event: key of its condition
-    /// or of its idempotency record.
+    /// Key of a condition or mutation, or first key of a range. For an event, the key that the
+    /// event's condition checks, or the key of the event's idempotency record.
     /// </summary>
     public ReadOnlySpan<byte> Key { get; internal set; }
 
@@ -43,8 +43,8 @@ public ref struct CommitOperation
     public long DeadlineMs { get; internal set; }
 
     /// <summary>
-    /// Fingerprint of the event's content, the first part of the idempotency record. The store
-    /// appends the revision and ordinal of the event.
+    /// Fingerprint of an event's content. The store writes the fingerprint to the event's idempotency
+    /// record, followed by the event's revision and ordinal.
     /// </summary>
     public ReadOnlySpan<byte> Fingerprint { get; internal set; }
 
@@ -71,9 +71,9 @@ public ref struct CommitOperation
     public int PeerPartition { get; internal set; }
 
     /// <summary>
-    /// For a new event, its due time and priority. For an event accepted from another partition, also
-    /// its revision and ordinal in that partition. For a completion, the current position of the
-    /// event.
+    /// Position of an event. For a new event, only the due time and priority are set. An event
+    /// accepted from another partition also has its revision and ordinal in that partition. For an
+    /// operation that completes an event, this is the event's current position.
     /// </summary>
     public EventPosition Position { get; internal set; }
 

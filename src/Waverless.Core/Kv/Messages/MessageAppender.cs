@@ -113,8 +113,8 @@ internal readonly ref struct MessageAppender(
     }
 
     /// <summary>
-    /// Returns a hash of the payload. If the message is an asynchronous call, the hash ignores JSON
-    /// formatting, just like the hash of a synchronous call.
+    /// Returns a hash of a message's payload. If the message represents an asynchronous call, the
+    /// hash ignores JSON formatting, as it does for synchronous calls.
     /// </summary>
     private static byte[] FingerprintOf(Message message) =>
         message.Principal is null

@@ -18,7 +18,9 @@ internal sealed record FunctionDeclaration(
     /// <summary>Whether the function reads parameters from the query string of requests.</summary>
     public bool ReadsQuery { get; init; }
 
-    /// <summary>The request headers that the function reads, and whether it reads the user.</summary>
+    /// <summary>
+    /// The request headers that the function reads, and whether the function needs the authenticated user.
+    /// </summary>
     public RequestNeeds Reads { get; init; } = RequestNeeds.None;
 
     /// <summary>Authorization that HTTP requests to the function need.</summary>

@@ -73,7 +73,9 @@ internal static class WorkflowFunction
     /// <param name="address">Address of the function.</param>
     /// <param name="code">Code of the workflow.</param>
     /// <param name="configure">Sets keys, limits and further triggers.</param>
-    /// <param name="cachedFrom">Minimum number of items for a history to be kept in memory.</param>
+    /// <param name="cachedFrom">
+    /// Minimum number of items that a workflow's history must have to be cached in memory.
+    /// </param>
     public static FunctionRegistration Create(
         string address,
         WorkflowCode code,
@@ -112,8 +114,8 @@ internal static class WorkflowFunction
         };
 
     /// <summary>
-    /// Starts a workflow that is triggered by a request, a written key, a timer or a plain message. The
-    /// payload is the input. Returns the id of the workflow.
+    /// Starts a workflow in response to a request, a key change, a timer or an ordinary message. The
+    /// invocation's payload becomes the workflow's input. Returns the id of the workflow.
     /// </summary>
     private static async ValueTask<InvocationResult> StartAsync(FunctionContext context)
     {

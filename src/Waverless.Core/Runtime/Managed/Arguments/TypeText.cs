@@ -1,7 +1,7 @@
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// Formats type names for messages in C# syntax, for example <c>List&lt;Order&gt;</c>.
+/// Formats type names in C# syntax, such as <c>List&lt;Order&gt;</c>, for use in messages.
 /// </summary>
 internal static class TypeText
 {

@@ -22,8 +22,8 @@ internal sealed class DeadlineSource : IDisposable
     private CancellationTokenRegistration _callerGone;
     private Deadline _deadline;
 
-    // Odd while in use. Each change increments the value, so that a callback with an old value
-    // cannot affect a later use.
+    // Odd while an invocation uses this object. Each state change increments the value, so that a
+    // late callback of one invocation cannot affect the next invocation.
     private long _state;
 
     // Time at which the timer fires, or MaxValue if the timer is not set. The timer keeps running between
