@@ -28,7 +28,7 @@ internal static class BenchCommand
     private static readonly Option<int?> Callers = new("--callers")
     {
         Description =
-            "Number of callers (1 to 10,000) that each wait for their response. Replaces --rate",
+            "Concurrent callers (1 to 10,000), each making one call at a time. Replaces --rate",
         HelpName = "N",
     };
 
@@ -39,7 +39,7 @@ internal static class BenchCommand
 
     private static readonly Option<TimeSpan?> WarmUp = Durations.Option(
         "--warm-up",
-        "The duration of the load before the measurement. Default: 3s"
+        "How long to send calls before the measurement starts. Default: 3s"
     );
 
     private static readonly Option<string?> Name = new("--name")
@@ -67,7 +67,7 @@ internal static class BenchCommand
 
     private static readonly Option<int?> ProcessId = new("--pid")
     {
-        Description = "Measures the cost of this local process and its child processes (Linux)",
+        Description = "Measures CPU and memory use of this local process and its children (Linux)",
         HelpName = "ID",
     };
 

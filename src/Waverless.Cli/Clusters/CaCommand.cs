@@ -82,7 +82,7 @@ internal static class CaCommand
         {
             Description = "The output folder. Use it as the node's CertificateFolder",
         };
-        var valid = Durations.Option("--valid", "The validity of the certificate. Default: 365d");
+        var valid = Durations.Option("--valid", "How long the certificate is valid. Default: 365d");
         return new ToolCommand(
             "issue",
             "Creates the certificate and the key of a node",

@@ -13,7 +13,7 @@ internal static class SeriesCommand
     {
         var minutes = new Option<int?>("--minutes")
         {
-            Description = "The number of minutes. Default: 15",
+            Description = "The number of minutes to show. Default: 15",
             HelpName = "N",
         };
         return new ToolCommand(

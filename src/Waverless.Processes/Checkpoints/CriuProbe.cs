@@ -26,7 +26,7 @@ internal static class CriuProbe
         }
         catch (CheckpointException e)
         {
-            return $"no checkpoint of a test process could be created: {e.Message}";
+            return $"creating a checkpoint of a test process failed: {e.Message}";
         }
         catch (Exception e)
             when (e
