@@ -227,8 +227,8 @@ internal sealed class ClusterConnection : IClusterConnection
             return new(cluster.Self, CoordinatorOf(all), InitialMap.Of(all));
         }
 
-        // The other nodes started earlier. This node cannot find the owners of partitions until the
-        // coordinator sends the partition map.
+        // This node has joined an existing cluster. It cannot find the owners of partitions until the
+        // coordinator sends the placement map.
         var keeper = CoordinatorOf(cluster.Nodes.RemoveAll(node => node.Id == cluster.Self));
         return new(cluster.Self, keeper, InitialMap.Unknown(keeper));
     }

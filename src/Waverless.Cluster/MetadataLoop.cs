@@ -2,7 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Cluster;
 
-/// <summary>Follows the cluster's metadata, and retries while it is unavailable.</summary>
+/// <summary>Watches the cluster's metadata, and retries while it is unavailable.</summary>
 internal static class MetadataLoop
 {
     /// <param name="follow">

@@ -87,8 +87,8 @@ public sealed class ProcessOptions
     public long KeptBytesMax { get; set; } = 4L << 30;
 
     /// <summary>
-    /// Names of apps for which a second process is kept ready, which takes over immediately when
-    /// the active one ends. The second process uses memory even while the app is idle.
+    /// Names of apps for which a standby process is kept ready. The standby process takes over
+    /// immediately when the active one ends. It uses memory even while the app is idle.
     /// </summary>
     /// <value>Default: none.</value>
     public IList<string> Standby { get; } = [];

@@ -81,7 +81,7 @@ internal static class ScrapeFormat
 
     private const string OpenMetricsType = "application/openmetrics-text";
 
-    /// <summary>Returns whether the caller prefers OpenMetrics to the text format.</summary>
+    /// <summary>Returns whether the caller prefers OpenMetrics to the Prometheus text format.</summary>
     public static bool IsOpenMetrics(HttpRequest request)
     {
         if (

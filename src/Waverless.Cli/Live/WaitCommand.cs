@@ -13,8 +13,8 @@ internal static class WaitCommand
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Minimum time limit for a response, so that even the shortest wait sends one request to the
-    /// node.
+    /// Minimum timeout of one request. The node gets this long to respond, even if the command has
+    /// less time left.
     /// </summary>
     private static readonly TimeSpan ShortestLook = TimeSpan.FromSeconds(1);
 

@@ -290,7 +290,10 @@ internal static class WorkflowsCommand
         return table;
     }
 
-    /// <summary>Returns the start of a step's result, or else of its input. Null if it has neither.</summary>
+    /// <summary>
+    /// Returns a step's result, or its input if it has no result. Long values are truncated. Null if
+    /// the step has neither.
+    /// </summary>
     private static string? DataOf(JsonElement step) =>
         (step.Member("result") ?? step.Member("input"))?.GetRawText() switch
         {

@@ -69,8 +69,8 @@ internal sealed class NodePicker(
         };
         var picked = SchedulerOf(function).Pick(request, allowed);
 
-        // Some schedulers select only the partition's owner or the caller's node. That node may not
-        // be among the allowed nodes.
+        // Some schedulers always select the partition's owner or the caller's node. If the function
+        // is not allowed to run there, select one of the allowed nodes by hash.
         return picked is { } node && allowed.IndexOf(node) >= 0 ? node : Draw(request, allowed);
     }
 

@@ -14,7 +14,7 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
 {
     private const int BufferBytes = 16 * 1024;
 
-    /// <summary>Whether the other node has been asked to start sending.</summary>
+    /// <summary>Whether the other node has been asked to start sending the HTTP request.</summary>
     public bool HasBegun { get; private set; }
 
     public async ValueTask<InvocationResult> ForwardAsync(

@@ -46,8 +46,8 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     private IDeadLetters HomeOf(DeadLetterId id) => Of(cluster.Homes.HomeOf(id.Partition));
 
     /// <summary>
-    /// Sends a request to this node and to all other nodes that may respond. The result lacks the
-    /// dead letters of nodes that are down.
+    /// Sends a request to every available node, including this one. The result lacks the dead letters
+    /// of nodes that are down.
     /// </summary>
     private async ValueTask<(NodeId Node, T Answer)[]> AskAllAsync<T>(
         Func<NodeId, ValueTask<T>> ask

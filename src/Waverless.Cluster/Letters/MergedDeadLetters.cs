@@ -10,7 +10,7 @@ internal readonly record struct MergedDeadLetters(
     DeadLetterId? Next
 )
 {
-    /// <summary>Merges one page of each node.</summary>
+    /// <summary>Merges pages of dead letters, one from each node, into a single page.</summary>
     /// <param name="pages">The pages. All of them start after the same id.</param>
     /// <param name="limit">Maximum number of dead letters in the result.</param>
     public static MergedDeadLetters Of(

@@ -21,7 +21,8 @@ internal sealed class LockRequests(
 )
 {
     /// <summary>
-    /// Maximum wait time of one request. After that, the other node sends the request again.
+    /// Maximum time that this node waits for a lock before it replies. If the lock was not granted by
+    /// then, the requesting node repeats its request.
     /// </summary>
     private static readonly TimeSpan AnswerAfter = TimeSpan.FromSeconds(2);
 

@@ -83,8 +83,8 @@ internal sealed class MembershipProtocol
         _self.HasLeft && _heardGoodbye.Count >= Math.Min(2, _table.Present);
 
     /// <summary>
-    /// Nodes that this node contacts if they are not in its view, and that stay in the view when
-    /// they are down.
+    /// The seed nodes. This node contacts any seed that is missing from its membership view. A seed
+    /// stays in the view even while it is down.
     /// </summary>
     public ImmutableArray<NodeAddress> Seeds
     {
@@ -271,9 +271,9 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>
-    /// Raises this node's boot number if a ping was addressed to a higher boot number. The higher
-    /// number belongs to an earlier process of this node. That process must have ended, because the
-    /// current process listens on the same address.
+    /// Raises this node's boot number, which identifies one start of the node, if a ping names a
+    /// higher one. The higher number belongs to an earlier process of this node. That process must
+    /// have ended, because the current process listens on the same address.
     /// </summary>
     private void OutbidIfOver(ulong boot)
     {

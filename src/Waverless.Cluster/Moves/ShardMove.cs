@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // Close the shards even if the move failed before closing them, because their events may
-        // already be paused.
+        // The shards' events may already be paused. Close the shards if they are still open, so that
+        // ShardKeeper reopens them and resumes their events.
         Close();
     }
 
@@ -125,8 +125,8 @@ internal sealed class ShardMove(
 
         parts.Passed(MoveStep.Fenced);
 
-        // Drops the events and deadlines that commits added to memory while the shards were being
-        // fenced.
+        // Commits that completed while the shards were being closed may have added events and
+        // deadlines to memory. Drop those too.
         Drop();
     }
 
@@ -270,9 +270,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read the target node's record before the placement map. If the target has begun to leave,
-        // no earlier attempt to change the map can still succeed, so the map that is read afterwards
-        // shows the final outcome.
+        // The order of these two reads matters. Once the target node has begun to leave the cluster,
+        // no pending write of this move can change the placement map. A map that is read after the
+        // target's state therefore shows whether the move took effect.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -296,8 +296,8 @@ internal sealed class ShardMove(
 
         if (member is { Entry.State: not MemberEntry.Types.State.InService })
         {
-            // An earlier attempt may have succeeded, and the target may then have moved the shards to other
-            // nodes.
+            // Use the stored placement map. An earlier attempt to change it may have succeeded, and
+            // the target node may then have moved the shards to other nodes.
             parts.Homes.Learn(map);
             throw new MoveFailedException($"node {to} began to leave during the move");
         }
@@ -306,9 +306,9 @@ internal sealed class ShardMove(
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The source or target node has registered again. Earlier attempts to change the
-                // placement map required that node's previous registration, so none of those attempts
-                // can still succeed.
+                // The source or target node has rewritten its registration in the cluster's metadata.
+                // Every write of the placement map by this move requires the old registration, so the
+                // move can no longer succeed.
                 throw new MoveFailedException(
                     $"node {greeting.Node} registered again during the move"
                 );

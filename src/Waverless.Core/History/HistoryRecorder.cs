@@ -25,8 +25,9 @@ internal sealed class HistoryRecorder(
     public HistoryId IdOf(ulong number) => new(node, _boot, number);
 
     /// <summary>
-    /// Creates a span for an invocation when tracing is disabled, so that the history can still link the
-    /// invocation to those that it caused. If the invocation has no trace, the span starts a new one.
+    /// Creates a span for an invocation when tracing is disabled. The history needs the span to link
+    /// the invocation to the invocations that it caused. Starts a new trace if the invocation has
+    /// none.
     /// </summary>
     public TraceRef TraceOf(Invocation call)
     {

@@ -60,8 +60,8 @@ internal sealed record IncomingRequest(
             : [];
 
     /// <summary>
-    /// Returns the query string of a replayed HTTP request. For methods without a body, the query string is
-    /// stored as the payload.
+    /// Returns the query string of an HTTP request whose method has no body. The payload of such a
+    /// request is its query string. Empty for other methods.
     /// </summary>
     private static string QueryOf(InvocationRequest request) =>
         WebPayload.HasNoBody(request) ? Encoding.UTF8.GetString(request.Payload.Bytes) : "";

@@ -28,8 +28,8 @@ public readonly record struct InvocationResult(
     public bool IsCompleted => Status == InvocationStatus.Completed;
 
     /// <summary>
-    /// HTTP status that the function has set for a completed invocation. Failures have the status of
-    /// their kind instead.
+    /// HTTP status that the function has set. Applies only to completed invocations. The HTTP
+    /// response for a failed invocation gets its status from <see cref="Status"/>.
     /// </summary>
     /// <value>Default: 200.</value>
     public int HttpStatus => Head?.Status ?? 200;
@@ -70,7 +70,10 @@ public readonly record struct InvocationResult(
         string? contentType = null
     ) => new(InvocationStatus.Completed, body, contentType);
 
-    /// <summary>Returns the result with the function's address in the error text.</summary>
+    /// <summary>
+    /// Returns this result with the function's address added to the error message, unless the message
+    /// already contains the address.
+    /// </summary>
     internal InvocationResult Naming(FunctionAddress function)
     {
         var address = function.ToString();

@@ -12,10 +12,10 @@ internal abstract class BlockedInvocation(Invocation waiter, WaitBound bound) : 
 {
     public Invocation Waiter => waiter;
 
-    /// <summary>Position in the detector's list. Null if the wait has ended.</summary>
+    /// <summary>Position in the deadlock detector's list. Null if the wait has ended.</summary>
     public LinkedListNode<BlockedInvocation>? Node { get; set; }
 
-    /// <summary>Number of the detector's checks since the invocation began to wait.</summary>
+    /// <summary>Number of deadlock checks since the invocation began to wait.</summary>
     public int Checks { get; set; }
 
     /// <summary>

@@ -312,7 +312,9 @@ public sealed partial class FunctionContext
     /// its uncommitted writes. Several calls can run concurrently. If the function runs again after
     /// a conflict, it must make its calls in the same order.
     /// </summary>
-    /// <param name="function">Function that declares <c>rpc</c>.</param>
+    /// <param name="function">
+    /// Address of the function to call. That function must declare <c>rpc</c>.
+    /// </param>
     /// <param name="payload">Input of the called function.</param>
     /// <param name="idempotencyKey">
     /// Key that prevents repeated calls. If the same app calls the same function again with the

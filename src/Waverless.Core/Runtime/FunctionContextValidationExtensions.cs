@@ -30,7 +30,7 @@ public static class FunctionContextValidationExtensions
         return value;
     }
 
-    /// <summary>Rejects the call if a value was not valid.</summary>
+    /// <summary>Rejects the call if any value has failed validation.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: at least one value was not valid.

@@ -3,8 +3,8 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// An app's preferred order of nodes, computed with straw2 from the app's name. In a large cluster,
-/// the order contains a subset of the nodes. Immutable.
+/// An app's preferred order of nodes, computed from the app's name by weighted rendezvous hashing
+/// (<see cref="Straw2"/>). In a large cluster, the order contains a subset of the nodes. Immutable.
 /// </summary>
 internal sealed class AppOrder
 {
@@ -43,15 +43,16 @@ internal sealed class AppOrder
     public ReadOnlySpan<int> Nodes => _nodes;
 
     /// <summary>
-    /// The straw2 hash value by which the app ranks each node, scaled to a mean of about 1.
+    /// The app's <see cref="Straw2"/> score for each node, scaled to a mean of about 1. Nodes with
+    /// lower scores are preferred.
     /// </summary>
     public ReadOnlySpan<float> Draws => _draws;
 
     private double Scale { get; }
 
     /// <summary>
-    /// Returns the scaled straw2 hash value by which the app ranks a node. Also works for nodes
-    /// that are not in <see cref="Nodes"/>.
+    /// Returns the app's scaled <see cref="Straw2"/> score for a node. Also works for nodes that are
+    /// not in <see cref="Nodes"/>.
     /// </summary>
     public float DrawOf(in NodeView node) =>
         (float)(Straw2.Draw(App, node.Id.Value, node.Weight) * Scale);

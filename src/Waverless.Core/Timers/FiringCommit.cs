@@ -23,8 +23,8 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public void Discard(byte[] timer, ulong? number, in ExpiringKey alarm)
     {
-        // Another commit may concurrently set the timer to the same due time. The condition below
-        // then makes this commit fail, so that the new alarm is not deleted.
+        // A concurrent commit may set the timer again, with the same due time as this outdated alarm.
+        // The condition below then makes this commit fail, so that the new alarm is not deleted.
         if (number is { } read)
         {
             Commit.RequireRevision(timer, read, KeyArea.System);

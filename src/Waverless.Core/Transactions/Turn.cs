@@ -1,9 +1,9 @@
 namespace Waverless.Transactions;
 
 /// <summary>
-/// A run's exclusive right to commit to a partition. While a run holds the turn, the commits of other
-/// atomic functions wait. The run must dispose the turn before it waits for anything that may depend
-/// on another run, such as a lock or a call to another function.
+/// The exclusive right to commit to a partition, held by one run of an atomic function. Meanwhile,
+/// the commits of other atomic functions wait. The holder must dispose this object before it waits
+/// for anything that may depend on another run, such as a lock or a call to another function.
 /// </summary>
 internal sealed class Turn(ExclusiveTurns turns, ExclusiveTurns.Waiter waiter) : IDisposable
 {

@@ -23,7 +23,7 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
     public bool IsStranger { get; init; }
 
     /// <summary>
-    /// Reads the cluster from the options. Returns null if the host is a single node.
+    /// Reads the cluster's configuration from the options. Returns null if the host is a single node.
     /// </summary>
     /// <exception cref="ClusterSetupException">
     /// The options do not describe a valid node of a cluster.

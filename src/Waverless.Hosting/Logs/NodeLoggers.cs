@@ -26,7 +26,7 @@ internal sealed class NodeLoggers : ILoggerFactory
         _host = host;
         _filters = filters;
 
-        // Other logger factories may silently ignore a provider.
+        // Factories other than the standard LoggerFactory may silently ignore an added provider.
         _takesProviders = host is LoggerFactory;
         if (!_takesProviders)
         {

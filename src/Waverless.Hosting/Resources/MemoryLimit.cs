@@ -43,8 +43,8 @@ internal static class MemoryLimit
                 continue;
             }
 
-            // In a container, the container's own group may be mounted as the root, even if the
-            // line contains a longer path. All parts of the path are therefore tried.
+            // In a container, the container's own control group may be mounted as the root, even if
+            // /proc/self/cgroup lists a longer path. Try that path and each of its parents.
             var (folder, name) = (Path.GetDirectoryName(file)!, Path.GetFileName(file));
             for (var path = fields[2]; path is not null; path = Path.GetDirectoryName(path))
             {

@@ -49,9 +49,9 @@ internal static class StartKey
     }
 
     /// <summary>
-    /// Returns a key that is equal on all nodes that can use the same <see cref="IStartFiles"/>. A runtime
-    /// silently ignores files that do not match it. The key lets the node detect the mismatch and create new
-    /// files.
+    /// Returns a cache key that is the same on all nodes that can share <see cref="IStartFiles"/>.
+    /// Runtimes such as the JVM silently ignore incompatible start files. A node therefore compares
+    /// keys to detect that it must create its own files.
     /// </summary>
     /// <inheritdoc cref="Of" path="/param"/>
     public static string Everywhere(string version, StartPlan plan)

@@ -9,12 +9,12 @@ internal interface IInstanceSource : IAsyncDisposable
     Task<ProcessInstance> StartAsync(CancellationToken ct);
 
     /// <summary>
-    /// Returns whether the source can use an idle process to prepare faster starts.
+    /// Returns whether this object can use an idle process to speed up later process starts.
     /// </summary>
     bool Wants(ProcessInstance idle);
 
     /// <summary>
-    /// Uses an idle process to prepare faster starts, for example by creating a checkpoint.
+    /// Uses an idle process to speed up later process starts, for example by creating a checkpoint.
     /// </summary>
     /// <param name="idle">Process without calls. The caller must not use it afterwards.</param>
     /// <param name="ct">Cancelled when the app is unloaded.</param>

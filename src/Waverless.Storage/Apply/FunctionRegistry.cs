@@ -36,8 +36,7 @@ internal sealed class FunctionRegistry
     }
 
     /// <summary>
-    /// Registers that a function has an event in the given state. Does nothing if this is already
-    /// registered.
+    /// Adds an entry for a function and an event state. Does nothing if the entry exists.
     /// </summary>
     public void Add(
         RecordBatch batch,

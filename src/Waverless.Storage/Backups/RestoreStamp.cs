@@ -7,9 +7,9 @@ using Waverless.Storage.Native;
 namespace Waverless.Storage.Backups;
 
 /// <summary>
-/// Gives a restored store its own identity. A new incarnation invalidates revisions, cursors and tokens
-/// issued after the backup. Revision numbers jump ahead, so that they stay unique even without their
-/// incarnation. All triggers are paused.
+/// Gives a restored store its own identity. The store gets a new incarnation number, which
+/// invalidates revisions, cursors and tokens issued after the backup. Revision numbers jump ahead, so
+/// that no number is issued twice. All triggers are paused.
 /// </summary>
 internal static class RestoreStamp
 {
@@ -57,9 +57,9 @@ internal static class RestoreStamp
     }
 
     /// <summary>
-    /// Clears the change log of a partition and restarts it with an empty commit whose revision
-    /// number is above all numbers that may have been issued. Earlier revisions are rejected
-    /// afterwards, so their changes are not needed.
+    /// Replaces the change log of a partition with one empty commit. The revision number of that
+    /// commit is above all numbers that may have been issued. The old changes are not needed, because
+    /// earlier revisions are rejected afterwards.
     /// </summary>
     /// <param name="batch">Receives the records.</param>
     /// <param name="keys">Keys of the partition.</param>

@@ -40,7 +40,7 @@ internal sealed partial class EngineCore
     /// <summary>Health of the store, which determines whether it accepts writes.</summary>
     public StorageHealth Health => _context.Health;
 
-    /// <summary>Incarnation of the store.</summary>
+    /// <summary>See <see cref="IStorageEngine.Incarnation"/>.</summary>
     public uint Incarnation => _context.Incarnation;
 
     /// <summary>Identity of the store.</summary>
@@ -79,7 +79,8 @@ internal sealed partial class EngineCore
     {
         if (_logged is { } logged)
         {
-            // With a shared log, a new partition must be created in that log first, never only locally.
+            // This engine writes to a shared log. A new partition must be created in that log before
+            // it is created locally.
             return _directory.Find(p) is { } known ? known.Sequencer.CommitAsync(commit, ct)
                 : PartitionDirectory.RefusalOf(p) is { } malformed ? new(malformed)
                 : CommitFirstAsync(logged, p, commit, ct);

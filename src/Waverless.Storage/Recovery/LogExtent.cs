@@ -14,8 +14,10 @@ namespace Waverless.Storage.Recovery;
 /// Whether the system was restarted while the store was open and commits were not synced to disk.
 /// Acknowledged commits may then be missing, and their revisions must not be issued again.
 /// </param>
-/// <param name="Manifest">Expected extent of the manifest.</param>
-/// <param name="Logs">Numbers of the oldest log files that existed.</param>
+/// <param name="Manifest">Expected file number and length of RocksDB's manifest.</param>
+/// <param name="Logs">
+/// Numbers of the oldest log files at the time when these values were recorded.
+/// </param>
 internal sealed record LogExtent(
     ulong Last,
     bool IsSameBoot,

@@ -192,7 +192,8 @@ internal sealed unsafe class GuestContext : IDisposable
         IsOver(App.Time.GetTimestamp(), out status, out message);
 
     /// <summary>
-    /// Returns whether the deadline has passed at the given timestamp or the invocation was cancelled.
+    /// Returns whether the invocation was cancelled or its deadline has passed. The caller supplies
+    /// the current timestamp.
     /// </summary>
     internal bool IsOver(long now, out InvocationStatus status, out string message)
     {

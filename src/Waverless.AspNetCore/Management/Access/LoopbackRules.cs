@@ -72,7 +72,7 @@ internal static class LoopbackRules
     }
 
     /// <summary>
-    /// Returns the error for a request that has no API key when the host has no API key configured.
+    /// Returns the error for a request that is refused because the host has no API key configured.
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="what">Name of the feature that is not served, for the message.</param>

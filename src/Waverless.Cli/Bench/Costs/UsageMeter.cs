@@ -6,8 +6,8 @@ internal sealed class UsageMeter(IUsageSource source, TimeProvider time)
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Measures the usage for the given length of time, after an initial wait. Returns null if the
-    /// usage is not available.
+    /// Waits, then measures CPU and memory usage for the given duration. Returns null if no usage
+    /// data is available.
     /// </summary>
     public async Task<UsageSum?> MeasureAsync(TimeSpan wait, TimeSpan length, CancellationToken ct)
     {

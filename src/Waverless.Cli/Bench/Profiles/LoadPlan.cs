@@ -33,10 +33,10 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
     }
 
     /// <summary>
-    /// Returns the index of a call. The probability of each call is proportional to its
+    /// Selects a call and returns its index. The probability of each call is proportional to its
     /// <see cref="PlannedCall.Share"/>.
     /// </summary>
-    /// <param name="at">Position between 0 and 1.</param>
+    /// <param name="at">Random number between 0 and 1.</param>
     public int Select(double at)
     {
         var left = at * Calls.Sum(call => call.Share);

@@ -14,7 +14,9 @@ internal sealed class CutNetwork
 
     public bool IsCut => _isCut;
 
-    /// <summary>Wraps the transport of a node.</summary>
+    /// <summary>
+    /// Wraps a node's transport, so that its messages are lost while the network is cut.
+    /// </summary>
     public ITransport Between(ITransport transport) => new CutTransport(transport, this);
 
     public void Cut()

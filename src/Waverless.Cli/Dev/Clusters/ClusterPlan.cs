@@ -7,7 +7,7 @@ namespace Waverless.Cli.Dev.Clusters;
 /// <summary>Creates the cluster file for a cluster on this machine.</summary>
 internal static class ClusterPlan
 {
-    // Below the port range that systems use for outgoing connections.
+    // These ports are below the range that operating systems use for outgoing connections.
     private const int FirstPort = 20_000;
     private const int LastPort = 30_000;
 

@@ -29,7 +29,7 @@ internal static class KeyPrefix
     }
 
     /// <summary>
-    /// Returns whether no key is greater than all keys with the prefix. This is true only for
+    /// Returns whether the range of keys with the prefix has no upper bound. This is true only for
     /// prefixes that consist of 0xFF bytes.
     /// </summary>
     private static bool HasNoEnd(ReadOnlySpan<byte> prefix) =>

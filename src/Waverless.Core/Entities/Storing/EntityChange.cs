@@ -19,7 +19,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     /// <summary>Time after which the entity expires. Null if it does not expire.</summary>
     public TimeSpan? Lifetime { get; init; }
 
-    /// <summary>Whether the entity must be absent.</summary>
+    /// <summary>Whether the commit fails if the entity already exists.</summary>
     public bool IsNew { get; init; }
 
     /// <summary>Replaces the entity, or deletes it if the value is null.</summary>
@@ -46,7 +46,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         }
     }
 
-    /// <summary>Changes the entity. If it does not exist, the condition fails.</summary>
+    /// <summary>Updates the entity. Returns a failed condition if the entity does not exist.</summary>
     /// <param name="change">Returns the new entity for the current one.</param>
     public async ValueTask<CommitResult> UpdateAsync(Func<T, T> change)
     {

@@ -26,12 +26,12 @@ internal interface IEntityStore
         // Only stores that cache index states override this method.
     }
 
-    /// <summary>Commits changes that start no functions.</summary>
+    /// <summary>Commits changes without triggering functions.</summary>
     ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) => CommitAsync(batch);
 
     /// <summary>
-    /// Returns the cached state of an entity, or null if the entity must be read. If the cached state
-    /// is outdated, a commit that has it as a condition fails.
+    /// Returns the cached state of an entity, or null if the entity must be read. The state can be
+    /// outdated. A commit that is conditional on an outdated state fails.
     /// </summary>
     StoredEntity? Recall(KvKey key) => null;
 

@@ -51,14 +51,17 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     }
 
     /// <summary>
-    /// Returns the node's maximum delay, for a retry rule that does not set one. That delay is chosen
-    /// to suit the node's number of attempts, so it is capped at <see cref="LongestDefault"/> if the
-    /// rule sets its own number of attempts.
+    /// Returns the maximum delay for a retry rule that does not set one. This is the node's maximum
+    /// delay. If the rule sets its own number of attempts, the result is at most
+    /// <see cref="LongestDefault"/>, because the node's delay was chosen for the node's number of
+    /// attempts.
     /// </summary>
     private TimeSpan Longest(RetryRule rule) =>
         rule.Attempts is not null && longest > LongestDefault ? LongestDefault : longest;
 
-    /// <summary>Returns the delay after an overload, which does not count as an attempt.</summary>
+    /// <summary>
+    /// Returns the retry delay after an overload. An overload does not count as an attempt.
+    /// </summary>
     public TimeSpan WhenOverloaded() => Jitter(first, RetryJitter.Equal);
 
     private TimeSpan Jitter(TimeSpan ceiling, RetryJitter jitter)

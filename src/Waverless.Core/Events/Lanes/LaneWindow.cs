@@ -28,7 +28,8 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
                 return true;
             }
 
-            // An event that already holds its ordering key does not wait for another batch to fill.
+            // Do not wait for a full batch if an event has already acquired its ordering key
+            // (NextCount). That event blocks all later events with the same key.
             if (_isOver || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;

@@ -2,8 +2,8 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Limits the number of guest threads that long-running functions hold, so that short functions
-/// always have free threads. Event processing loops (drains) that exceed the limit wait for a
-/// thread. Thread-safe.
+/// always have free threads. A drain is a loop that runs the queued events of one function. Drains
+/// that exceed the limit wait for a thread. Thread-safe.
 /// </summary>
 internal sealed class LongDrains(int max)
 {
@@ -11,10 +11,10 @@ internal sealed class LongDrains(int max)
     private readonly Queue<FunctionLane> _waiting = new();
     private int _running;
 
-    /// <summary>Number of event processing loops that hold a thread.</summary>
+    /// <summary>Number of threads that are running the events of long-running functions.</summary>
     public int Running => Volatile.Read(ref _running);
 
-    /// <summary>Number of event processing loops that wait for a thread.</summary>
+    /// <summary>Number of event queues (lanes) that wait for a thread.</summary>
     public int Waiting
     {
         get
@@ -45,8 +45,8 @@ internal sealed class LongDrains(int max)
     }
 
     /// <summary>
-    /// Releases the thread of an event processing loop. Returns the lane that may use the thread
-    /// next, or null if no lane is waiting.
+    /// Releases the caller's thread. Returns the event queue (lane) that may use the thread next, or
+    /// null if none is waiting.
     /// </summary>
     public FunctionLane? Exit()
     {

@@ -50,7 +50,8 @@ internal sealed class SensitiveFields
 
 /// <summary>A payload without its sensitive values.</summary>
 /// <param name="Bytes">
-/// The payload. Empty if its format is unknown, so that its sensitive parts cannot be found.
+/// The payload. Empty if its format is unknown, because sensitive values cannot be found in that
+/// case.
 /// </param>
-/// <param name="IsComplete">Whether nothing is missing or replaced.</param>
+/// <param name="IsComplete">True if no part of the payload was removed or replaced.</param>
 internal readonly record struct MaskedPayload(ReadOnlyMemory<byte> Bytes, bool IsComplete);

@@ -22,7 +22,7 @@ internal static class HistoryJson
         json.WriteEndObject();
     }
 
-    /// <summary>Writes the properties of an entry in a list.</summary>
+    /// <summary>Writes the summary properties of a history entry, as shown in lists.</summary>
     public static void WriteMembers(Utf8JsonWriter json, HistoryEntry entry)
     {
         json.WriteString("id", entry.Id.ToString());
@@ -53,7 +53,9 @@ internal static class HistoryJson
         json.WriteNumber("logLines", entry.Lines.Count);
     }
 
-    /// <summary>Writes the details of an entry that lists omit, such as its input and output.</summary>
+    /// <summary>
+    /// Writes the details of a history entry, such as its input and output. Lists omit these details.
+    /// </summary>
     public static void WriteDetails(Utf8JsonWriter json, HistoryEntry entry)
     {
         json.WriteBoolean("redacted", entry.IsRedacted);

@@ -147,8 +147,8 @@ internal sealed partial class FunctionInvoker
     }
 
     /// <summary>
-    /// Returns whether a nested call uses the concurrency slot of its caller. The limit of an app
-    /// counts only calls from outside the app. Nested calls within the app use the slot of the
+    /// Returns whether a nested call uses the concurrency slot of its caller. An app's concurrency
+    /// limit counts only calls from outside the app. Nested calls within the app use the slot of the
     /// outer call.
     /// </summary>
     private static bool SharesPlace(DeployedFunction function, in Caller caller)
@@ -169,9 +169,9 @@ internal sealed partial class FunctionInvoker
     }
 
     /// <summary>
-    /// Waits on the current thread until the called function has a free slot. Returns null, or the reason why
-    /// the wait failed. A synchronous guest keeps its thread, and the function that it calls runs on the same
-    /// thread.
+    /// Blocks the current thread until the called function has a free concurrency slot. Returns null
+    /// on success, otherwise the failure. Used for synchronous guests, whose nested calls run on the
+    /// guest's own thread.
     /// </summary>
     private InvocationResult? WaitOnThread(
         DeployedFunction function,

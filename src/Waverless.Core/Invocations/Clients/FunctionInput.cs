@@ -68,7 +68,7 @@ public sealed class FunctionInput
     public FunctionInput Bytes(ReadOnlySequence<byte> bytes) =>
         With(Invocations.Payload.From(bytes));
 
-    /// <summary>Sets the payload to a value as JSON.</summary>
+    /// <summary>Serializes a value as JSON and uses it as the payload.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
     /// <param name="value">The value.</param>
     /// <param name="type">Metadata for serializing the value.</param>
@@ -80,7 +80,7 @@ public sealed class FunctionInput
             )
         );
 
-    /// <summary>Sets the payload to a value as JSON.</summary>
+    /// <summary>Serializes a value as JSON and uses it as the payload.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
     /// <param name="value">The value. Null for no payload.</param>
     /// <param name="type">Metadata for serializing the value.</param>

@@ -5,8 +5,10 @@ namespace Waverless.Invocations;
 
 /// <summary>One attempt to run a function, with data that only the platform uses.</summary>
 /// <param name="Invocation">The part of the attempt that the runtime uses.</param>
-/// <param name="Lane">Lane of the event that started the function. Null for calls.</param>
-/// <param name="Pending">Event that started the function. Null for calls.</param>
+/// <param name="Lane">
+/// Queue of the event that started the function. Null if no event started it.
+/// </param>
+/// <param name="Pending">Event that started the function. Null if there is none.</param>
 /// <param name="Cancellation">Cancelled when the caller disconnects or the node stops.</param>
 /// <param name="Rerun">State from earlier runs that had a conflict. Null for the first run.</param>
 /// <param name="Answer">

@@ -5,9 +5,9 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Converts the range of a scan for the store. Without a prefix, the range contains keys of the
-/// function's home partition. With the prefix <c>@other-app/</c>, it contains keys of another app,
-/// and the returned keys have the same prefix.
+/// Resolves the key range that a function scans to a partition and a range within that partition. A
+/// range without an app prefix refers to the function's home partition. A range with the prefix
+/// <c>@other-app/</c> refers to another app, and the returned keys get the same prefix.
 /// </summary>
 internal readonly struct QualifiedScan
 {

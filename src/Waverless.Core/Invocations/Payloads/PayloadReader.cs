@@ -34,7 +34,8 @@ internal static class PayloadReader
             var bytes = body.Length + read.Buffer.Length;
             if (bytes > bytesMax)
             {
-                // The owner of the reader can continue to read and discard the rest.
+                // Advance the reader, so that its owner can still read and discard the rest of the
+                // body.
                 reader.AdvanceTo(read.Buffer.End);
                 return new Outcome(default, TooLarge(bytes, bytesMax));
             }

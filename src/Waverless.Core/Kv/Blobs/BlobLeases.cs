@@ -1,10 +1,10 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Contains the leases of blobs that other nodes are writing in this node's partitions. The
-/// collector does not delete a blob that has a lease. Each written chunk renews the lease. Leases
-/// are kept only in memory. When the node starts or takes over a partition, every blob that no key
-/// refers to gets a lease, because another node may be writing it. Thread-safe.
+/// Contains the leases of blobs that other nodes are writing in this node's partitions. A lease
+/// protects a blob from garbage collection. Each written chunk renews the lease. Leases are kept only
+/// in memory. When the node starts or takes over a partition, every blob that no key refers to gets a
+/// lease, because another node may be writing it. Thread-safe.
 /// </summary>
 internal sealed class BlobLeases : IDisposable
 {
@@ -12,8 +12,8 @@ internal sealed class BlobLeases : IDisposable
     public static readonly TimeSpan Lease = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// Maximum number of leases, which limits the memory use. A blob without a lease may be deleted
-    /// before it is complete.
+    /// Maximum number of leases. This limit bounds memory use. A blob that gets no lease can be
+    /// deleted before it is complete.
     /// </summary>
     public const int BlobsMax = 100_000;
 

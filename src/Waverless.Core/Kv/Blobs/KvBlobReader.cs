@@ -46,8 +46,8 @@ public sealed class KvBlobReader : IDisposable
     public string? ContentType { get; }
 
     /// <summary>
-    /// Name for downloads that was stored with the blob, for example <c>cat.png</c>. Null if there
-    /// is none.
+    /// File name that was stored with the blob, for example <c>cat.png</c>. It is used for downloads.
+    /// Null if there is none.
     /// </summary>
     public string? FileName { get; }
 

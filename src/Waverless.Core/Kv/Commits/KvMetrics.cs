@@ -178,9 +178,7 @@ internal sealed class KvMetrics
         }
     }
 
-    /// <summary>
-    /// Returns the name of a rejection in metrics, such as <c>quota_exceeded</c>.
-    /// </summary>
+    /// <summary>Returns the metric tag value for a rejection, such as <c>quota_exceeded</c>.</summary>
     private static string Name(CommitRejection rejection)
     {
         var name = new StringBuilder();

@@ -183,8 +183,8 @@ internal sealed class WarmKeeper(
 internal static class WarmPlan
 {
     /// <summary>
-    /// Returns the number of instances for a mean concurrency: the concurrency plus its square
-    /// root, which is the standard deviation of a Poisson distribution. The result is at least 1.
+    /// Returns the number of instances that a mean concurrency needs: the mean plus one standard
+    /// deviation, and at least 1. The concurrency is assumed to follow a Poisson distribution.
     /// </summary>
     public static int InstancesOf(double concurrency)
     {

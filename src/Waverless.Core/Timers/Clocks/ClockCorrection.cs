@@ -5,9 +5,9 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Corrects the times that a partition has stored while the clock was ahead: the next occurrences
-/// of timers, and the due times of delayed messages. The correction can be interrupted and
-/// repeated.
+/// Corrects the times that a partition stored while the node's clock was ahead of the real time: the
+/// next occurrences of timers, and the due times of delayed messages. The correction can be
+/// interrupted and repeated.
 /// </summary>
 internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition, ClockNote note)
 {

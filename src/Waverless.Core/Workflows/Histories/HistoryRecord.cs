@@ -32,7 +32,7 @@ internal sealed class HistoryRecord
     public ReadOnlySpan<byte> Bytes => _bytes.WrittenSpan;
 
     /// <summary>Adds an item.</summary>
-    /// <param name="cause">Id of the event during which the item is added.</param>
+    /// <param name="cause">Id of the event that is being processed.</param>
     /// <param name="item">The item.</param>
     public void Append(string cause, HistoryItem item)
     {
@@ -56,7 +56,7 @@ internal sealed class HistoryRecord
     /// <summary>Decodes a record. Null if the bytes are malformed.</summary>
     /// <param name="stored">The bytes. The data of the items refers to them.</param>
     /// <param name="items">Receives the items.</param>
-    /// <param name="causes">Receives the ids of the events.</param>
+    /// <param name="causes">Receives the ids of the events whose processing added the items.</param>
     public static HistoryRecord? Decode(
         ReadOnlyMemory<byte> stored,
         List<HistoryItem> items,

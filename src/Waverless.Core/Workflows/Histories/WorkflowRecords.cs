@@ -7,9 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// The stored history of a workflow, in the system area of its partition. The records are numbered from 0
-/// without gaps, and those with waiting inputs are the last ones. Changes take effect with
-/// <see cref="WriteTo"/>.
+/// The stored history of a workflow, in the system area of its partition. The records are numbered
+/// from 0 without gaps. Records with inputs that the workflow has not received yet come last. Changes
+/// take effect with <see cref="WriteTo"/>.
 /// </summary>
 /// <param name="function">Name of the workflow's function.</param>
 /// <param name="id">Id of the workflow.</param>
@@ -114,7 +114,7 @@ internal sealed class WorkflowRecords(string function, string id)
         Waiting.Add(input);
     }
 
-    /// <summary>Removes the waiting inputs.</summary>
+    /// <summary>Removes the records with inputs that the workflow has not received yet.</summary>
     public void RemoveWaiting() =>
         RemoveFrom(_records.FindLastIndex(record => !record.IsWaiting) + 1);
 

@@ -3,8 +3,9 @@ using Waverless.Invocations;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Runs the code of a workflow with the recorded inputs until all branches are waiting. The same history
-/// always produces the same result. This class only collects the code's requests and does not execute them.
+/// Runs the code of a workflow with the recorded inputs until all branches are waiting. The same
+/// history always produces the same result. This class only collects the steps that the code starts.
+/// It does not execute them.
 /// </summary>
 /// <param name="history">Steps and inputs so far. This class appends new ones to the list.</param>
 /// <param name="lastStep">Highest step number that earlier histories of the workflow used.</param>
@@ -132,7 +133,8 @@ internal sealed partial class WorkflowRun(
     }
 
     /// <summary>
-    /// Runs the workflow's code with all history items that the code has not received yet.
+    /// Passes all remaining history items to the workflow's code, and resumes the code after each
+    /// one.
     /// </summary>
     public void Advance()
     {
@@ -163,7 +165,7 @@ internal sealed partial class WorkflowRun(
         }
     }
 
-    /// <summary>Adds an input to the history and runs the code with it.</summary>
+    /// <summary>Adds an input to the history and passes it to the workflow's code.</summary>
     public void Add(HistoryItem input)
     {
         history.Add(input);
@@ -203,7 +205,8 @@ internal sealed partial class WorkflowRun(
             return _stopped[^1];
         }
 
-        // Check the history limits for recorded steps too, so that every replay throws the same exception.
+        // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
+        // replay must throw the same exception.
         DemandRoom();
         var item = kind == HistoryKind.Change ? history.ElementAtOrDefault(_at) : SkipChanges();
         if (item is null)
@@ -403,9 +406,9 @@ internal sealed partial class WorkflowRun(
             : $"{failure.GetType().Name}: {failure.Message}";
 
     /// <summary>
-    /// Returns the open wait step that receives an event with the given name. The newest wait is preferred,
-    /// because the code may have abandoned older waits with <c>Task.WhenAny</c>. Waits that began together
-    /// are served in their original order.
+    /// Returns the step that receives an event with the given name. If several steps wait for the
+    /// event, the newest is chosen, because the code may have abandoned older ones with
+    /// <c>Task.WhenAny</c>. Among steps that began together, the first is chosen.
     /// </summary>
     private OpenStep? WaitFor(string name) =>
         _open

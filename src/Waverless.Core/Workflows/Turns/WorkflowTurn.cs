@@ -21,7 +21,10 @@ internal sealed partial class WorkflowTurn(
     WorkflowDefinition definition
 )
 {
-    /// <summary>Milliseconds by which a pause may end early, because clocks differ.</summary>
+    /// <summary>
+    /// Milliseconds by which a long wait of a workflow may end early. This tolerance allows for clock
+    /// skew.
+    /// </summary>
     private const int EarlyMsMax = 1_000;
 
     private readonly IWorkflowHost _host =
@@ -50,7 +53,10 @@ internal sealed partial class WorkflowTurn(
     public string Seed =>
         $"{Address}/{_id}/{_status.CreatedAt.ToUnixTimeMilliseconds()}/{_status.Continuations}";
 
-    /// <summary>Services of the calling step, or of the workflow's own code.</summary>
+    /// <summary>
+    /// Service provider of the running step. Outside a step, the provider of the workflow's own
+    /// scope.
+    /// </summary>
     public IServiceProvider Services =>
         (
             (_run.IsCurrent ? null : StepScope.Of(context))
@@ -131,7 +137,9 @@ internal sealed partial class WorkflowTurn(
         return await CommitAsync(isPaused ? null : loaded);
     }
 
-    /// <summary>Returns whether the message can change a workflow with this status.</summary>
+    /// <summary>
+    /// Returns whether the incoming message can change a workflow with the given status.
+    /// </summary>
     private bool Concerns(Workflow? status) =>
         input.Kind switch
         {
@@ -276,8 +284,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Stores incoming inputs for later delivery when the workflow's code cannot continue. The
-    /// recorded steps are not changed.
+    /// Called when the workflow's code cannot continue. Stores new inputs for later delivery, and
+    /// leaves the recorded steps unchanged.
     /// </summary>
     private void Stop(List<HistoryItem> inputs)
     {
@@ -286,8 +294,8 @@ internal sealed partial class WorkflowTurn(
             _records.AppendWaiting(_cause, item);
         }
 
-        // Schedules another comparison of code and history, because matching code can become available with a
-        // deployment or when the partition moves to another node.
+        // If the code does not match the history, check again later. Matching code can become
+        // available after a deployment, or after the partition moves to another node.
         var isRecheck = input.Kind == WorkflowInputKind.Recheck;
         var wasStopped = _status.State == WorkflowState.NeedsAttention;
         if (_run.DivergedAt is not null && (isRecheck || !wasStopped))

@@ -49,9 +49,7 @@ internal sealed class KeyTemplate
     }
 
     /// <summary>Finds the value of a placeholder in a key.</summary>
-    /// <param name="key">
-    /// Key as named in events, which is <c>@app/key</c> for keys of another app.
-    /// </param>
+    /// <param name="key">The key. A key of another app has the form <c>@app/key</c>.</param>
     /// <param name="name">Name of the placeholder.</param>
     /// <param name="part">The value if the method returns true.</param>
     /// <returns>
