@@ -61,7 +61,7 @@ internal sealed class AccessAnswer : IAuthorizationMiddlewareResultHandler
         }
         else if (response.StatusCode == StatusCodes.Status403Forbidden)
         {
-            const string Detail = "The user does not meet the requirements of the function.";
+            const string Detail = "The user is not authorized to call the function.";
             await ProblemWriter.WriteAsync(context, StatusTable.AccessDenied, Detail);
         }
     }

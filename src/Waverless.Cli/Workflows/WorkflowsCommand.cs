@@ -98,7 +98,7 @@ internal static class WorkflowsCommand
     {
         var id = new Option<string?>("--id")
         {
-            Description = "The workflow id. If the id exists, no new workflow starts",
+            Description = "The workflow id. If it is already in use, no new workflow starts",
             HelpName = "TEXT",
         };
         return new ToolCommand(

@@ -175,7 +175,7 @@ internal sealed class CheckpointedSource(
             if (!isReady || session <= 0)
             {
                 throw new CheckpointException(
-                    "the process did not prepare for it within "
+                    "the process did not get ready for the checkpoint within "
                         + $"{options.StopTimeout}.{process.LastWords}"
                 );
             }

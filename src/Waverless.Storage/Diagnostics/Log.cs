@@ -44,7 +44,7 @@ internal static partial class Log
     [LoggerMessage(
         2005,
         LogLevel.Warning,
-        "The checkpoint of {Partition} in the database failed and will be repeated. {Reason}"
+        "The checkpoint of {Partition} in the database failed and will be retried. {Reason}"
     )]
     public static partial void CheckpointFailed(
         ILogger logger,

@@ -31,7 +31,7 @@ internal static class ProfileReader
 
         if (profile is not { Calls.Count: > 0 and <= CallsMax, Stages.Count: > 0 })
         {
-            throw Invalid(file, $"expected stages, and 1 to {CallsMax} calls.");
+            throw Invalid(file, $"expected at least one stage, and 1 to {CallsMax} calls.");
         }
 
         var stages = profile.Stages.Select(stage => Read(file, stage)).ToList();
@@ -50,8 +50,8 @@ internal static class ProfileReader
             ? new LoadStage(stage.Users, length)
             : throw Invalid(
                 file,
-                $"a stage has {stage.Users} users for '{stage.For}'; expected 0 to "
-                    + $"{OpenLoop.UnderWayMax} users for {Durations.Expected}."
+                $"a stage has {stage.Users} users and lasts '{stage.For}'; expected 0 to "
+                    + $"{OpenLoop.UnderWayMax} users and {Durations.Expected}."
             );
 
     private static PlannedCall Read(
@@ -70,7 +70,7 @@ internal static class ProfileReader
             || max < min
         )
         {
-            throw Invalid(file, $"think is '{think}'; expected a time such as 2s or 1s-3s.");
+            throw Invalid(file, $"'think' is '{think}'; expected a time such as 2s or 1s-3s.");
         }
 
         var share = call.Share ?? 1;

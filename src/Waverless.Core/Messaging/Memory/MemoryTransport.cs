@@ -450,7 +450,7 @@ internal sealed class MemoryTransport(
     }
 
     private TransportError? Refusal(NodeAddress to, long bytes) =>
-        IsClosed ? Error(to, TransportErrorCode.Stopped, "was called by a stopped transport")
+        IsClosed ? Error(to, TransportErrorCode.Stopped, "was not called: this transport stopped")
         : bytes > options.MessageBytesMax
             ? Error(
                 to,
