@@ -21,7 +21,7 @@ public static class WaverlessPostgresExtensions
     /// no data if a host stops or fails.
     /// </summary>
     /// <param name="builder">The node's builder.</param>
-    /// <param name="connectionString">Connection string of Npgsql.</param>
+    /// <param name="connectionString">Npgsql connection string.</param>
     /// <param name="configure">Configures further settings of the node.</param>
     public static IWaverlessBuilder UsePostgres(
         this IWaverlessBuilder builder,

@@ -37,7 +37,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// <summary>Services of the host.</summary>
     public IServiceProvider Services { get; }
 
-    /// <summary>Clock of the host. It also measures the delays of the application's own code.</summary>
+    /// <summary>Clock of the host. The application's own code can also use it for delays.</summary>
     public TimeProvider Time => _session.Clock;
 
     /// <summary>
@@ -141,7 +141,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         );
     }
 
-    /// <summary>Returns the keys of an app.</summary>
+    /// <summary>Returns the key-value store of an app.</summary>
     /// <param name="app">Name of the app.</param>
     public IKvStore Store(string app)
     {

@@ -51,10 +51,11 @@ internal static class FunctionMethods
     }
 
     /// <summary>
-    /// Rejects a request whose path matches a function's own route, but whose HTTP method does not.
+    /// Rejects a request whose path matches a function's own route if no matching route allows the
+    /// request's HTTP method.
     /// </summary>
     /// <param name="context">The request.</param>
-    /// <param name="routes">Routes with the path of the request.</param>
+    /// <param name="routes">Routes that match the path of the request.</param>
     public static Task RefuseAsync(HttpContext context, IReadOnlyCollection<OwnRoute> routes) =>
         RefuseAsync(
             context,

@@ -39,8 +39,9 @@ internal sealed class CallRouter(
         var isBound = !function.IsStateless || route.IsOnce;
         if (isBound && function.Affinity.IsOpen)
         {
-            // Nodes that disagree about the partition's owner must not forward the call forever. After
-            // too many hops the call runs on this node, because every node can access its keys.
+            // Nodes that disagree about the partition's owner must not forward the call forever.
+            // After too many hops, the call runs on this node. Any node can access the partition's
+            // keys.
             var isHere = leader == picker.Self || route.Hops > CallLimits.HopsMax;
             return isHere ? CallPlace.Here : CallPlace.On(leader);
         }
@@ -199,8 +200,9 @@ internal sealed class CallRouter(
         other is { } limit && limit < one ? limit : one;
 
     /// <summary>
-    /// Selects the node for an HTTP request that the app's own server answers. This node is used if
-    /// affinity allows it. Keys are read and written on their owners.
+    /// Selects the node for an HTTP request that the app's own server answers. Prefers this node if
+    /// the function's affinity allows it. The selected node need not own the function's keys, because
+    /// reads and writes are forwarded to the node that owns each key.
     /// </summary>
     private CallPlace PlaceOfExchange(DeployedFunction function, in CallRoute route)
     {
@@ -224,9 +226,9 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // If this node may run the function, a call that was already forwarded runs here. So does an
-        // RPC, unless the function is bound to a partition, has its own scheduler, or already has
-        // calls queued on this node.
+        // If this node may run the function, two kinds of calls stay here: calls that were already
+        // forwarded, and RPCs. An RPC stays only if the function is not bound to a partition, has no
+        // scheduler of its own, and has no calls queued on this node.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

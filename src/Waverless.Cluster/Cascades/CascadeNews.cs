@@ -20,8 +20,8 @@ internal sealed class CascadeNews(
 ) : ICascadeReporter
 {
     /// <summary>
-    /// Maximum number of updates that wait for one node. Further updates are dropped, and the
-    /// caller waits until its deadline.
+    /// Maximum number of updates that are queued for one node. Further updates are dropped. A caller
+    /// whose cascade has lost an update waits until its deadline.
     /// </summary>
     public const int WaitingMax = 100_000;
 

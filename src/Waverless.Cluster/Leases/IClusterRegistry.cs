@@ -4,8 +4,8 @@ using Waverless.Cluster.Placement;
 namespace Waverless.Cluster.Leases;
 
 /// <summary>
-/// The nodes of a cluster and the owners of its shards, in a database that all nodes use. Each node
-/// renews its registration regularly. A node whose registration no longer changes loses its shards.
+/// Stores the nodes of a cluster and the owners of its shards in a database that all nodes use. Each
+/// node renews its registration regularly. A node that stops renewing it loses its shards.
 /// Thread-safe.
 /// </summary>
 internal interface IClusterRegistry
@@ -53,8 +53,8 @@ internal interface IClusterRegistry
 /// <summary>The contents of the registry.</summary>
 /// <param name="Version">Increases with each change of an owner.</param>
 /// <param name="Server">
-/// Identifies the history of the database. Changes when another server has replaced the primary
-/// server. Empty if the database provides no such id.
+/// Id that changes when another database server has replaced the primary server. Empty if the
+/// database does not provide this id.
 /// </param>
 /// <param name="Nodes">The registered nodes, including this one.</param>
 /// <param name="Shards">

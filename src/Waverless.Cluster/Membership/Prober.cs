@@ -4,8 +4,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// The failure detector of SWIM. It probes a node directly, then through other nodes, and then
-/// suspects it.
+/// The failure detector of SWIM. Probes a node directly, and then through other nodes. If the node
+/// responds to neither probe, it is marked as suspected.
 /// </summary>
 internal sealed class Prober(
     MembershipOptions options,
@@ -85,8 +85,9 @@ internal sealed class Prober(
         );
 
     /// <summary>
-    /// Responds to a ping. If this node's member record of the sender is not alive or has a higher
-    /// boot number, the response includes the record, so that the sender can refute it.
+    /// Responds to a ping. <paramref name="sender"/> is this node's record of the node that sent the
+    /// ping. The response includes this record if it does not mark the sender as alive, or if its
+    /// boot number is higher than the ping's. The sender can then refute the record.
     /// </summary>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(

@@ -91,10 +91,13 @@ internal static class MoveLimits
     /// <summary>Interval at which the state of a leaving node is checked.</summary>
     public static readonly TimeSpan LeaveLook = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Number of successive checks at which a leaving node must be idle.</summary>
+    /// <summary>
+    /// Number of consecutive checks that must find a leaving node idle before the node is marked as
+    /// left.
+    /// </summary>
     public const int QuietLooks = 4;
 
-    /// <summary>Maximum delay before the next move to a node after failed moves.</summary>
+    /// <summary>Maximum backoff delay after failed moves to the same node.</summary>
     public static readonly TimeSpan RestMax = TimeSpan.FromSeconds(5);
 
     /// <summary>Delay before a failed step is retried.</summary>

@@ -5,7 +5,7 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Makes reads and writes wait while their partition is being moved from or to this node.
+/// Makes reads and writes wait while their partition is being moved to or from this node.
 /// </summary>
 internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
 {
@@ -25,7 +25,8 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
 
     /// <summary>
     /// Waits until this node serves the partition or another node owns it. Returns false if the wait
-    /// times out or this node withholds its data.
+    /// times out, or if this node refuses to serve any partition, for example because data is
+    /// missing.
     /// </summary>
     public async ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct)
     {

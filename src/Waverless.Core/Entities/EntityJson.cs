@@ -6,8 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace Waverless.Entities;
 
 /// <summary>
-/// Creates the JSON metadata, with the web defaults, of an entity whose properties have simple types.
-/// Used by generated code, which the System.Text.Json source generator cannot process.
+/// Creates the JSON metadata of an entity whose properties have simple types. The metadata uses the
+/// web defaults. Generated code needs this class, because the System.Text.Json source generator
+/// cannot process the output of another generator.
 /// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 /// <param name="create">Creates an entity from the values of the properties.</param>

@@ -13,8 +13,8 @@ public enum EventFlags : byte
     None = 0,
 
     /// <summary>
-    /// The payload of a key event is the value of the key at the time of the event. The value may
-    /// be empty.
+    /// The event was triggered by a key, and its payload is the value that the key had at that time.
+    /// The value may be empty.
     /// </summary>
     HasValue = 1,
 

@@ -63,8 +63,8 @@ public sealed class InvocationRequest
 
     /// <summary>Caller to which the idempotency key belongs.</summary>
     /// <value>
-    /// Default: null, which stands for all callers with the same kind of trigger. Maximum length:
-    /// 1,024 bytes.
+    /// Default: null. Calls without a principal share their idempotency keys if they have the same
+    /// kind of trigger. Maximum length: 1,024 bytes.
     /// </value>
     public string? Principal { get; init; }
 
@@ -116,7 +116,7 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// A caller whose cancellation is monitored only after the call has taken longer than usual. Null
+    /// The caller, if it is checked for cancellation only once the call takes longer than usual. Null
     /// if cancellation is monitored from the start of the call.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }

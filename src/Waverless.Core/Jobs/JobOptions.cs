@@ -2,7 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
-/// <summary>Delay, order and continuation of a job. Immutable.</summary>
+/// <summary>Options of a job, such as its delay, priority and follow-up functions. Immutable.</summary>
 public sealed record JobOptions
 {
     /// <summary>Minimum time before the function runs.</summary>

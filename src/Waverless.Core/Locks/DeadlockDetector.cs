@@ -98,8 +98,8 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // A failed wait stays in the Blocked property of the invocation and its callers, so that
-        // their timeout errors can name it as the cause.
+        // Clear the Blocked property of the invocation and its callers only if the wait succeeded.
+        // After a failed wait, their timeout errors use the property to report the cause.
         var waiter = isGranted ? wait.Waiter : null;
         for (; waiter is not null; waiter = waiter.Parent)
         {
@@ -207,8 +207,8 @@ internal sealed class DeadlockDetector(
     }
 
     /// <summary>
-    /// Follows each wait to the invocation that blocks it until a cycle is found. Returns null if a
-    /// lock was released in the meantime.
+    /// Finds a cycle by following the chain from each waiting invocation to the invocation that
+    /// blocks it. Returns null if the chain breaks because a lock was released in the meantime.
     /// </summary>
     private static (BlockedInvocation Wait, string Deadlock)? Follow(
         List<BlockedInvocation> waits,

@@ -45,8 +45,8 @@ public static class FunctionContextQueryExtensions
         RequestValue.TryRead(context, RequestPart.Query, name, QueryValue.TryParse, out value);
 
     /// <summary>
-    /// Returns an enum parameter of the query string. The query string can contain the name of the
-    /// enum member in any case, or its number.
+    /// Returns an enum parameter of the query string. The value can be the name of an enum member
+    /// (case-insensitive) or its number.
     /// </summary>
     /// <typeparam name="T">Type of the enum.</typeparam>
     /// <param name="context">Context of the invocation.</param>
@@ -61,8 +61,8 @@ public static class FunctionContextQueryExtensions
             : throw RequestValue.Missing(context, RequestPart.Query, name, typeof(T));
 
     /// <summary>
-    /// Returns an enum parameter of the query string, if the parameter is present. The query string
-    /// can contain the name of the enum member in any case, or its number.
+    /// Returns an enum parameter of the query string, if the parameter is present. The value can be
+    /// the name of an enum member (case-insensitive) or its number.
     /// </summary>
     /// <typeparam name="T">Type of the enum.</typeparam>
     /// <param name="context">Context of the invocation.</param>

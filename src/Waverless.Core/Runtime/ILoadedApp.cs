@@ -14,7 +14,7 @@ public interface ILoadedApp : IAsyncDisposable
     /// </summary>
     /// <param name="ct">Cancels the start.</param>
     /// <exception cref="Apps.AppRejectedException">
-    /// The app did not start. The exception contains its output.
+    /// The app did not start. The exception contains the app's output.
     /// </exception>
     ValueTask StartAsync(CancellationToken ct) => ValueTask.CompletedTask;
 

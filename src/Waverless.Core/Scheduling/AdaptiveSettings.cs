@@ -24,14 +24,15 @@ internal sealed record AdaptiveSettings
     public float RunMsUnknown { get; init; } = 2;
 
     /// <summary>
-    /// Assumed cold start time in milliseconds until a cold start was measured. It is higher than
-    /// most cold starts, so that a new cluster does not start all apps on all nodes at once.
+    /// Assumed cold start time in milliseconds of an app whose cold start has not been measured yet.
+    /// The value is higher than most real cold start times, so that a new cluster does not start all
+    /// apps on all nodes at once.
     /// </summary>
     public float ColdStartMsUnknown { get; init; } = 50;
 
     /// <summary>
-    /// Share of a node's capacity, from 0 to 1, that the node is assumed to use for the requests of
-    /// all senders together.
+    /// Share of a node's capacity, from 0 to 1, that the node is assumed to use for the calls that it
+    /// receives from all nodes together.
     /// </summary>
     public float Utilization { get; init; } = 0.8f;
 
@@ -42,9 +43,9 @@ internal sealed record AdaptiveSettings
     public float HomeUtilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Multiplier for the waiting time on this node when this node owns the invocation's partition.
-    /// Waiting on the owner has a higher weight, because it also delays other invocations that are more
-    /// expensive to move to another node.
+    /// Multiplier for the queue time on this node if this node owns the invocation's partition. A
+    /// queue on the owner counts more, because it also delays invocations that would be more
+    /// expensive to run on another node.
     /// </summary>
     public float OwnWaitFactor { get; init; } = 8;
 

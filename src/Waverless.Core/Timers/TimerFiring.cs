@@ -11,7 +11,7 @@ namespace Waverless.Timers;
 /// The scheduled time, which can be earlier than the time at which the timer fired.
 /// </param>
 /// <param name="Missed">
-/// The number of earlier occurrences that the misfire policy omitted. Counted up to 100.
+/// The number of earlier occurrences that the misfire policy omitted. The value is capped at 100.
 /// </param>
 public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Missed)
 {

@@ -213,8 +213,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
         }
 
-        // This key marks that the partition has suspended timers. The revision check keeps the key if
-        // another timer was suspended in the meantime.
+        // Delete the marker that indicates suspended timers in the partition. The revision check
+        // keeps the marker if another timer was suspended in the meantime.
         commit.DeleteIfRevision(TimerKeys.Resting, marker.Number, KeyArea.System);
         return await CommitAsync(partition, commit);
     }

@@ -86,8 +86,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
         finally
         {
-            // Removes this workflow's change signal. Other callers that wait for the signal wake up, read the
-            // status and wait again.
+            // Firing the workflow's change signal also removes it, so that it does not leak. Other
+            // callers that wait for this workflow wake up, read its status and wait again.
             runs.Changed(signal);
         }
     }

@@ -99,8 +99,8 @@ internal sealed class RequestArgument
 
     /// <summary>
     /// Returns the start of the C# call with which a generated client adds a header or query
-    /// parameter. Clients send route values as query parameters. If a request has no route, the
-    /// function reads its route values from the query.
+    /// parameter. Clients send route values as query parameters, because a function that is called
+    /// without a route reads its route values from the query string.
     /// </summary>
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";

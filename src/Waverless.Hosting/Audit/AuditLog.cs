@@ -7,16 +7,18 @@ using Waverless.Views;
 namespace Waverless.Hosting.Audit;
 
 /// <summary>
-/// Records requests to the management API in the node's data folder, one JSON object per line. When
-/// the current file is full, it replaces the previous one, so that at most two files exist.
-/// Thread-safe.
+/// Records requests to the management API in the node's data folder, one JSON object per line. The
+/// log is rotated when the current file is full, and only one older file is kept. Thread-safe.
 /// </summary>
 internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<AuditLog> logger)
 {
     /// <summary>Maximum size of a file, in bytes.</summary>
     public const int FileBytesMax = 1_048_576;
 
-    /// <summary>Maximum length of a target, in characters. Longer targets are truncated.</summary>
+    /// <summary>
+    /// Maximum length in characters of an entry's target, such as the request path. Longer targets
+    /// are truncated.
+    /// </summary>
     public const int TargetCharsMax = 512;
 
     /// <summary>JSON property that identifies an entry. Ids increase with time.</summary>

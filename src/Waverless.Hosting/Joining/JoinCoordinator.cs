@@ -111,8 +111,8 @@ internal sealed class JoinCoordinator(
             }
             catch (StorageException)
             {
-                // The metadata is unavailable. Hosts cannot join without it either, so the node
-                // tries again later.
+                // The cluster's metadata is unavailable, so retry later. The delay does no harm,
+                // because no host can join without the metadata.
                 await Task.Delay(ResumePause, time, _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -12,7 +12,8 @@ internal static class AppFinder
     /// <param name="path">Path to search.</param>
     /// <param name="limits">Size limits for each package.</param>
     /// <param name="isRestored">
-    /// Whether an earlier run of the host may have accepted the packages.
+    /// Whether to use the more lenient checks for packages that an earlier run of the host may have
+    /// accepted.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// The path contains no apps, or an invalid one.
@@ -39,7 +40,8 @@ internal static class AppFinder
     /// <param name="path">Path to search.</param>
     /// <param name="limits">Size limits for each package.</param>
     /// <param name="isRestored">
-    /// Whether an earlier run of the host may have accepted the packages.
+    /// Whether to use the more lenient checks for packages that an earlier run of the host may have
+    /// accepted.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// A zip file is missing, or an app is invalid.

@@ -318,7 +318,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Wakes or starts a thread. Called without the lock, because starting a thread is slow.
+    /// Wakes or starts a thread. The caller must not hold the pool's lock, because starting a thread
+    /// is slow.
     /// </summary>
     private void Wake(ThreadParker? woken, bool start)
     {
@@ -471,8 +472,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
                 }
             }
 
-            // The thread was given a permit just after the timeout. It must still consume the
-            // wake-up that follows, which would otherwise end its next sleep without a permit.
+            // The thread was given a permit just after the timeout, so a wake-up signal is on its
+            // way. Consume the signal now. Otherwise, it would wake the thread from its next sleep
+            // without a permit.
             parking.Wait(Timeout.InfiniteTimeSpan);
         }
 

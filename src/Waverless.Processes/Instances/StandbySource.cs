@@ -122,8 +122,8 @@ internal sealed class StandbySource(
                 Log.StandbyFailed(log, app, e.Message);
                 if (_isNeeded.Task.IsCompleted)
                 {
-                    // The waiting caller starts a process itself and reports the reason if that
-                    // fails.
+                    // Do not retry, because a caller is waiting for this process. The caller starts
+                    // its own process instead, and reports the error if that start also fails.
                     return null;
                 }
 
@@ -142,7 +142,7 @@ internal sealed class StandbySource(
         return null;
     }
 
-    /// <summary>Starts another standby process if this one ends before it is used.</summary>
+    /// <summary>Watches a standby process, and replaces it if it ends before it is used.</summary>
     private async Task WatchAsync(Task<ProcessInstance?> next)
     {
         if (await next is not { } standing)

@@ -5,7 +5,7 @@ using Waverless.Kv.Logs;
 
 namespace Waverless.Storage.Postgres.Log;
 
-/// <summary>A log entry that is being appended, and the task of its caller.</summary>
+/// <summary>A log entry that is being appended. The caller can await the outcome.</summary>
 internal sealed class LogEntry(
     LogHead head,
     ulong before,
@@ -33,8 +33,8 @@ internal sealed class LogEntry(
     public bool IsOfFunction { get; init; }
 
     /// <summary>
-    /// Whether an attempt to store the entry has ended without an answer. The entry may then be
-    /// stored even if another node owns the partition now.
+    /// Whether an attempt to store the entry has ended without a response from the database. If true,
+    /// the entry may already be in the log, even if another node now owns the partition.
     /// </summary>
     public bool MayBeStored { get; set; }
 

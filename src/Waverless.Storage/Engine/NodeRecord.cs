@@ -20,7 +20,7 @@ internal static class NodeRecord
     /// <summary>Bitmap of the shards that are fenced, which means that they accept no commits.</summary>
     public const byte Fences = 4;
 
-    /// <summary>State of the cluster that the node needs at its next start.</summary>
+    /// <summary>Information about the cluster, which the node saves for its next start.</summary>
     public const byte Note = 5;
 
     /// <summary>

@@ -64,8 +64,8 @@ internal sealed class PartitionDirectory(EngineContext context)
                 Encoding.UTF8.GetString(key[HeadBytes..]),
                 key[PartitionKeys.PrefixBytes + 1]
             );
-            // A partition that was imported from another node keeps its incarnation, which is
-            // stored as an offset to the incarnation of the store.
+            // A partition that was imported from another node keeps its incarnation number. The
+            // record contains the difference between this number and the store's incarnation number.
             var offset =
                 cursor.Value.Length < 2 * sizeof(uint)
                     ? 0
@@ -275,8 +275,8 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>
-    /// Adds operations to a batch that delete all records with the given partition number. Also
-    /// records in the batch that this number must not be issued again.
+    /// Adds the deletion of all records with the given partition number to a batch. The batch also
+    /// stores the last issued number, so that the deleted number is not issued again.
     /// </summary>
     private void DeleteAll(RecordBatch batch, uint number)
     {
@@ -285,7 +285,8 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>
-    /// Returns the rejection for commits to an invalid partition id. Null if the id is valid.
+    /// Validates a partition id. Returns a rejected commit result if the id is invalid, otherwise
+    /// null.
     /// </summary>
     public static CommitResult? RefusalOf(PartitionId id) =>
         id.Number is < 0 or >= PartitionId.CountMax || id.App.Length == 0

@@ -35,9 +35,10 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     public Task Closed => _closed.Task;
 
     /// <summary>
-    /// Partition numbers up to this value may have belonged to a deleted partition before. Reads can
-    /// ignore range deletions only for higher numbers (see <see cref="RangeDeletions.CanSkip"/>).
-    /// With the default value, no read ignores range deletions.
+    /// Highest partition number that may have been used by a deleted partition. Only reads of
+    /// partitions with higher numbers can ignore range deletions (see
+    /// <see cref="RangeDeletions.CanSkip"/>). With the default value, no read ignores range
+    /// deletions.
     /// </summary>
     public uint ReusedNumbersMax { get; set; } = uint.MaxValue;
 

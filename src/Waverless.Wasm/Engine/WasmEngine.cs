@@ -139,8 +139,8 @@ internal sealed class WasmEngine
     }
 
     /// <summary>
-    /// Disables WebAssembly features that no supported guest uses, because they cost address space
-    /// and checks and increase the attack surface.
+    /// Disables WebAssembly features that no supported guest uses. These features would use address
+    /// space, add run-time checks and increase the attack surface.
     /// </summary>
     private static void RefuseProposals(nint config)
     {

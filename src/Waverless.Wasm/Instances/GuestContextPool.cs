@@ -13,7 +13,7 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
     /// </summary>
     internal const int ContextsMax = 64;
 
-    // Distance between two slots in array elements. Each slot has its own cache lines.
+    // Number of array elements from one slot to the next, so that slots do not share cache lines.
     private const int Stride = 16;
 
     private readonly GuestContext?[] _slots = new GuestContext?[ContextsMax * Stride];

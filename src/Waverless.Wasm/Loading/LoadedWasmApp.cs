@@ -39,8 +39,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     /// <summary>Links the compiled module and prepares its functions for calls.</summary>
     /// <param name="engine">
-    /// Engine that runs the module. This object owns a reference to the engine and releases it when
-    /// it is disposed.
+    /// Engine that runs the module. The app takes ownership of one reference to the engine. Disposing
+    /// the app releases the reference.
     /// </param>
     /// <param name="module">Compiled module. This object disposes it.</param>
     /// <param name="binding">Description of how the module is called.</param>
@@ -147,7 +147,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
         try
         {
-            // A dry run must have no effects, not even in the memory that later calls reuse.
+            // A dry run must have no effects. It gets a fresh instance, because later calls would see
+            // its changes to the memory of a reused instance.
             var isDry = call.Replay?.Preview is not null;
             var reused = isDry ? null : _reused[call.FunctionIndex];
             return new(reused is null ? Run(call, host, ct) : Run(reused, call, host, ct));

@@ -82,8 +82,8 @@ internal sealed class ModuleInspector
     /// <summary>
     /// Returns the export that initializes an instance. Null if there is none. WASI reactors export
     /// <c>_initialize</c>. TinyGo, AssemblyScript with <c>--exportStart</c> and C programs with
-    /// additional exports use <c>_start</c>. Because <c>_start</c> also runs <c>main</c>, it is not
-    /// used if <c>main</c> is a function of the app, which would otherwise run twice.
+    /// additional exports use <c>_start</c>. If <c>main</c> is a function of the app, <c>_start</c>
+    /// is not used, because it calls <c>main</c>, which would then run twice.
     /// </summary>
     private string? FindInitializer()
     {
@@ -142,10 +142,10 @@ internal sealed class ModuleInspector
             : GuestAbi.Original;
 
     /// <summary>
-    /// Returns whether an export is the entry point of a program, and not a function of the app. A
-    /// parameterless <c>main</c> counts as a function of the app if the module imports host functions
-    /// from <c>env</c>. That function returns its result with <c>write_result</c>, and its return
-    /// value is not an exit code.
+    /// Returns whether an export is the <c>main</c> of a program rather than a function of the app.
+    /// If the module imports host functions from <c>env</c>, a parameterless <c>main</c> is a
+    /// function of the app. In that case, <c>main</c> passes its result to <c>write_result</c>, and
+    /// its return value is not an exit code.
     /// </summary>
     private bool IsEntryOfProgram(ModuleExport export) =>
         IsMain(export)

@@ -4,8 +4,9 @@ using Waverless.Wasm.Instances;
 namespace Waverless.Wasm.Original;
 
 /// <summary>
-/// Values that the batches of an invocation have read, until the guest fetches them. If they exceed
-/// <see cref="BytesMax"/>, the next batch deletes the values of all earlier batches.
+/// Stores the values that the batches of an invocation have read, so that the guest can fetch them.
+/// If their size exceeds <see cref="BytesMax"/>, the next batch deletes the values of all earlier
+/// batches.
 /// </summary>
 internal sealed class BatchResults
 {

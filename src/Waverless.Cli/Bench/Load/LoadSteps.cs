@@ -8,7 +8,8 @@ internal static class LoadSteps
     private const double RateMax = 1_000_000;
 
     /// <summary>
-    /// Parses numbers separated by commas. Returns the default rate if the text is null.
+    /// Parses a comma-separated list of rates. If <paramref name="rates"/> is null, the result
+    /// contains only <paramref name="otherwise"/>.
     /// </summary>
     /// <exception cref="ToolException">A number is invalid.</exception>
     public static IReadOnlyList<double> Parse(string? rates, double otherwise) =>

@@ -60,7 +60,7 @@ internal static class MembershipCodec
         return message;
     }
 
-    /// <summary>Returns an upper estimate of the encoded size of a record.</summary>
+    /// <summary>Returns an upper bound for the encoded size of a member record.</summary>
     public static int BytesOf(MemberRecord record)
     {
         var profile = record.Profile;

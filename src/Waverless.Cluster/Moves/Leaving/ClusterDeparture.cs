@@ -8,9 +8,9 @@ using State = Waverless.Cluster.Messages.Wire.MemberEntry.Types.State;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Takes nodes out of service: they get no new invocations, and their partitions move away. Every
-/// node can handle such a request. The state is in the metadata, so the departure continues even if
-/// a node fails. Thread-safe.
+/// Takes nodes out of service. A leaving node gets no new invocations, and its partitions move to
+/// other nodes. Any node can start a departure. Its state is stored in the cluster's metadata, so the
+/// departure continues even if a node fails. Thread-safe.
 /// </summary>
 internal sealed class ClusterDeparture(
     MapStore store,

@@ -28,7 +28,7 @@ internal sealed class NodeNotes(IPartitionTransfer transfer, IStorageEngine engi
     public ulong Store => _note.Store;
 
     /// <summary>
-    /// A number that grows with each start of the node, and periodically while it runs.
+    /// Counter that increases each time the node starts, and periodically while the node runs.
     /// </summary>
     public ulong Start => _note.Start;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Waverless.Apps;
 
-/// <summary>Writes the graph as JSON.</summary>
+/// <summary>Writes a <see cref="FunctionGraph"/> as JSON.</summary>
 internal static class GraphJson
 {
     public static void Write(Utf8JsonWriter json, FunctionGraph graph)

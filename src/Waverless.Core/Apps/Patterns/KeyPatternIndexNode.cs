@@ -26,9 +26,7 @@ internal sealed class KeyPatternIndexNode
     /// <summary>Triggers whose literal prefix ends at this node.</summary>
     public TriggerTarget[] Targets { get; }
 
-    /// <summary>
-    /// Creates the node for triggers that share a prefix, including its children.
-    /// </summary>
+    /// <summary>Builds the subtree for triggers that share a prefix, and returns its root.</summary>
     /// <param name="sorted">Triggers, sorted by literal prefix.</param>
     /// <param name="depth">Number of prefix bytes that the parent nodes contain.</param>
     public static KeyPatternIndexNode Build(ReadOnlySpan<TriggerTarget> sorted, int depth)

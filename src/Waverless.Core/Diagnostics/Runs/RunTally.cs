@@ -8,8 +8,8 @@ namespace Waverless.Diagnostics.Runs;
 /// </summary>
 internal sealed class RunTally
 {
-    // The counters only increase and may wrap around. The "taken" fields hold the counter values that
-    // were already consumed.
+    // The counters are never reset and may wrap around. Each "taken" field holds the value that its
+    // counter had when AddTo was last called with take set to true.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;

@@ -1,8 +1,8 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Counts the events that one call started directly or indirectly. The caller's wait ends when the
-/// call and all events have ended.
+/// Counts the events that one call has caused, directly or indirectly. The caller waits until the
+/// call and all these events have ended.
 /// </summary>
 internal sealed class Cascade(CascadeRef root, TimeProvider time)
 {
@@ -88,8 +88,8 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     }
 
     /// <summary>
-    /// Records that the call that started the cascade has ended. The events that this call created must
-    /// be reported first.
+    /// Records the end of the cascade's root call. Before calling this method, report all events that
+    /// the root call has created.
     /// </summary>
     public void RootEnded(bool failed)
     {

@@ -8,8 +8,8 @@ namespace Waverless.Events;
 internal sealed class DueQueue : IDisposable
 {
     /// <summary>
-    /// Minimum time in milliseconds by which the clock must be set back before the due times are
-    /// moved. Smaller steps are normal clock adjustments.
+    /// Minimum backward jump of the clock, in milliseconds, that moves the due times of the queued
+    /// events. Smaller jumps are normal clock adjustments.
     /// </summary>
     private const long StepMinMs = 1_000;
 

@@ -12,7 +12,7 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class FunctionLane : IDisposable
 {
-    /// <summary>Maximum number of loops that run the lane's events (drains).</summary>
+    /// <summary>Maximum number of processing loops (drains) per lane.</summary>
     private const int DrainsMax = 32;
 
     /// <summary>
@@ -22,9 +22,9 @@ internal sealed class FunctionLane : IDisposable
     private const int LookOutsMax = 100;
 
     /// <summary>
-    /// If the lane has been idle for at least this long, a processing loop starts while the commit
-    /// of the next event is still being written. After a shorter idle time, the threads are still
-    /// awake and need no head start.
+    /// Idle time after which the lane starts a processing loop early, while the commit of the next
+    /// event is still being written. After a shorter idle time, the threads are still awake, so an
+    /// early start saves no time.
     /// </summary>
     private static readonly TimeSpan AsleepAfter = TimeSpan.FromMilliseconds(0.5);
 
@@ -188,7 +188,7 @@ internal sealed class FunctionLane : IDisposable
         }
     }
 
-    /// <summary>Makes new events wait for those that are already on disk.</summary>
+    /// <summary>Prevents new events from overtaking the events already on disk.</summary>
     public void BeginRecovery()
     {
         lock (_lock)
@@ -260,7 +260,7 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Postpones an event to a time in Unix milliseconds. The event keeps its ordering key.
+    /// Postpones an event to a time in Unix milliseconds, without releasing its ordering key.
     /// </summary>
     public void Postpone(PendingEvent pending, long dueMs)
     {
@@ -304,7 +304,7 @@ internal sealed class FunctionLane : IDisposable
         }
     }
 
-    /// <summary>Passes the ordering key of an event that has ended to the next event.</summary>
+    /// <summary>Releases a finished event's ordering key, so that later events can run.</summary>
     public void Release(PendingEvent pending)
     {
         bool wake;
@@ -420,7 +420,7 @@ internal sealed class FunctionLane : IDisposable
         }
     }
 
-    /// <summary>Ends the waiting time of the current batch window.</summary>
+    /// <summary>Stops waiting for more events, so that the current batch can start.</summary>
     public void CloseWindow()
     {
         lock (_lock)

@@ -11,7 +11,8 @@ namespace Waverless.Events;
 internal readonly record struct LaneCounts(int Ready, int Postponed, int Delayed)
 {
     /// <summary>
-    /// Estimated size in bytes of the ready, the postponed or the delayed events, whichever is largest.
+    /// Estimated size in bytes of the largest of three groups: ready events, postponed events and
+    /// delayed messages.
     /// </summary>
     public long Bytes { get; init; }
 

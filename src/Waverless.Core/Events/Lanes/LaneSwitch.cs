@@ -15,7 +15,7 @@ internal interface ILaneDispatcher
 /// </summary>
 /// <remarks>
 /// Breaks a circular dependency: commits create events, events run functions, and functions commit.
-/// The lanes are created before the dispatcher and receive it when the node begins to run events.
+/// The lanes are therefore created first, and <see cref="Begin"/> supplies the dispatcher later.
 /// </remarks>
 internal sealed class LaneSwitch(BackgroundTasks tasks)
 {

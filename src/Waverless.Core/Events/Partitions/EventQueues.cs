@@ -23,7 +23,9 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     /// <summary>Events that are parked until a user replays or drops them.</summary>
     public ParkedEvents Parked => parts.Parked;
 
-    /// <summary>Deletes expired dead letters and limits their size per app.</summary>
+    /// <summary>
+    /// Deletes expired dead letters and limits the total size of each app's dead letters.
+    /// </summary>
     public DeadLetterKeeper Keeper => keeper;
 
     /// <summary>Whether triggers are paused.</summary>

@@ -2,8 +2,8 @@ namespace Waverless.Events;
 
 /// <summary>
 /// A period in which this node owns a partition and runs its events. Events that started in this
-/// period cannot commit after its end, because they may already run again on this or another node.
-/// Thread-safe.
+/// period cannot commit after it has ended, because this or another node may already have restarted
+/// them. Thread-safe.
 /// </summary>
 internal sealed class PartitionOwnership : IDisposable
 {
@@ -19,7 +19,9 @@ internal sealed class PartitionOwnership : IDisposable
     /// <summary>Whether this node's ownership of the partition has ended.</summary>
     public bool IsOver => _isOver;
 
-    /// <summary>Cancelled when running events must end or the node stops.</summary>
+    /// <summary>
+    /// Token of the running events. Cancelled when <see cref="Cancel"/> is called or the node stops.
+    /// </summary>
     public CancellationToken Ends { get; }
 
     /// <summary>

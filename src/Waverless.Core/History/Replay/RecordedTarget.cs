@@ -11,7 +11,10 @@ internal static class RecordedTarget
 {
     private const string Escaped = "%3F";
 
-    /// <summary>Returns the path of an invocation. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the path and query string to record for an invocation's HTTP request. Null if there is
+    /// no path.
+    /// </summary>
     /// <param name="call">The invocation.</param>
     /// <param name="isFull">
     /// Whether the history stores the input. If false, the query string is omitted, but the
@@ -73,8 +76,9 @@ internal static class RecordedTarget
     }
 
     /// <summary>
-    /// Replaces the values of sensitive fields in a recorded path and its query string, which also
-    /// contains the values of the route.
+    /// Masks the values of sensitive fields in a recorded query string, and wherever the same values
+    /// occur in the path. This also covers route values, because they are recorded in the query
+    /// string.
     /// </summary>
     public static string Mask(string target, SensitiveFields sensitive)
     {

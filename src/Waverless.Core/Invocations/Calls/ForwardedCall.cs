@@ -12,9 +12,10 @@ internal readonly record struct ForwardedCall(
 )
 {
     /// <summary>
-    /// Returns the result to report after a later attempt. If the later attempt was refused and an
-    /// earlier one may have had effects, returns <see cref="Doubt"/>, because a refusal would imply
-    /// that the call had no effects.
+    /// Returns the result to report after the call was retried. This is <paramref name="later"/>,
+    /// unless the retry was refused and an earlier attempt may have had effects. In that case, the
+    /// method returns <see cref="Doubt"/>, because a refusal would imply that the call had no
+    /// effects.
     /// </summary>
     public InvocationResult Or(InvocationResult later) =>
         Doubt is { } doubt && IsRefusal(later.Status) ? doubt : later;

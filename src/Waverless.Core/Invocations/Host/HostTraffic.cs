@@ -17,8 +17,8 @@ internal struct HostTraffic
     /// <summary>Records the read of a value.</summary>
     /// <param name="bytes">Length of the value.</param>
     /// <param name="mayTravel">
-    /// Whether the value would be sent along with an event that runs on another node. The first read of the
-    /// value then needs no network call.
+    /// Whether the value would be sent with the event if the function ran on another node. If true,
+    /// the read does not count as a round trip when it is the invocation's first access.
     /// </param>
     public void Read(int bytes, bool mayTravel)
     {

@@ -13,8 +13,9 @@ internal sealed partial class InvocationHost : ITransactionHost
         Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
 
     /// <summary>
-    /// Whether the invocation also needs a commit to its partition. If true, the database transaction
-    /// must be part of that commit. If false, the database transaction is committed on its own.
+    /// Whether the invocation must commit to its partition in addition to committing its database
+    /// transaction. If true, both are committed together. If false, the database transaction is
+    /// committed on its own.
     /// </summary>
     private bool IsBoundToPartition =>
         _transaction is not null

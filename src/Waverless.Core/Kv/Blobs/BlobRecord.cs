@@ -9,7 +9,7 @@ internal enum BlobRecord
     /// <summary>A chunk of the blob's content.</summary>
     Chunk,
 
-    /// <summary>The key that the blob was written for.</summary>
+    /// <summary>A record that contains the key for which the blob was written.</summary>
     Owner,
 
     /// <summary>Marks the blob for deletion.</summary>

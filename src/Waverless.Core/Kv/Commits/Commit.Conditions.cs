@@ -80,9 +80,10 @@ public sealed partial class Commit
     /// </summary>
     /// <param name="allowed">Maximum number of timers and of delayed messages.</param>
     /// <param name="isReserve">
-    /// Whether the limit includes the extra capacity that is reserved for triggered functions. A
-    /// commit that exceeds the limit is rejected with <see cref="CommitRejection.StorageFull"/> if
-    /// true, and with <see cref="CommitRejection.Overloaded"/> if false.
+    /// Whether the limit includes the extra capacity that is reserved for triggered functions. If
+    /// true, a commit that exceeds the limit is rejected with
+    /// <see cref="CommitRejection.StorageFull"/>. If false, it is rejected with
+    /// <see cref="CommitRejection.Overloaded"/>.
     /// </param>
     internal void DeferredMax(DeferredCounts allowed, bool isReserve)
     {

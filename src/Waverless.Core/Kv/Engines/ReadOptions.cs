@@ -13,7 +13,7 @@ namespace Waverless.Kv;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadOptions(ulong AtLeast = 0, KeyArea Area = KeyArea.Data)
 {
-    /// <summary>Options for reading the records of the platform.</summary>
+    /// <summary>Options for reading system records, such as locks and timers.</summary>
     internal static ReadOptions System => new(0, KeyArea.System);
 
     /// <summary>

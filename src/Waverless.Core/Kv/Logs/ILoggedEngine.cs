@@ -1,8 +1,8 @@
 namespace Waverless.Kv.Logs;
 
 /// <summary>
-/// Implemented by engines that can keep copies of partitions whose durable log is in a shared
-/// database. The engine writes each commit to this log first.
+/// A storage engine that can use a log in a shared database as the durable store of its partitions.
+/// The engine writes each commit to the log first, and then to its local copy of the partition.
 /// </summary>
 internal interface ILoggedEngine
 {

@@ -60,7 +60,8 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
         Running.Value is { } scope && scope.BelongsTo(invocation) ? scope : null;
 
     /// <summary>
-    /// Makes this the scope of the calling asynchronous method and of the code that it calls.
+    /// Sets this object as the current step scope for the calling asynchronous method and the code
+    /// that it calls.
     /// </summary>
     public void Enter() => Running.Value = this;
 

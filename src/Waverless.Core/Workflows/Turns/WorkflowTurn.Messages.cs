@@ -96,8 +96,8 @@ internal sealed partial class WorkflowTurn
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
-                // Commit only the batch. The history records are written later, after the remaining
-                // inputs have been delivered and added to the history.
+                // Commit the messages collected so far, to stay within the limit per commit. This
+                // commit contains no history records. The turn writes them in a later commit.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }
@@ -154,7 +154,8 @@ internal sealed partial class WorkflowTurn
                 Job = new JobTag("", Caller: caller),
                 IsOfWorkflow = true,
 
-                // A string parameter gets the text without its quotation marks.
+                // The flag marks a JSON string, so that a string parameter of the called function
+                // receives the decoded text without quotation marks.
                 Flags =
                     isJson && payload is [(byte)'"', ..] ? EventFlags.JsonRequest : EventFlags.None,
             }
@@ -170,8 +171,8 @@ internal sealed partial class WorkflowTurn
 
     private string ChildId(long step)
     {
-        // Includes a hash of the parent's address in the child's id, because workflows of different functions
-        // can have the same id and call the same child function.
+        // The child's id includes a hash of the parent's address. Otherwise, parent workflows with
+        // the same id but different functions would create the same child id.
         var parent = SHA256.HashData(Encoding.UTF8.GetBytes(Address.ToString())).AsSpan(0, 3);
         var id = $"{_id}-child-{step}-{Convert.ToHexStringLower(parent)}";
         return WorkflowLimits.RefuseId(id) is null ? id : _host.Records.NewKey();

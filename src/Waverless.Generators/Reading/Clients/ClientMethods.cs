@@ -11,8 +11,8 @@ internal static class ClientMethods
     private const string Metadata = "global::System.Text.Json.Serialization.Metadata.JsonTypeInfo";
 
     /// <summary>
-    /// Returns the method that calls a function. Null if neither HTTP requests nor other functions
-    /// start it.
+    /// Returns the client method that calls a function. Null if the function accepts neither HTTP
+    /// requests nor calls from other functions.
     /// </summary>
     public static ClientMethod? Read(IMethodSymbol method, FunctionMethod function, JsonTypes json)
     {

@@ -4,7 +4,10 @@ using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Merges the graphs of several nodes and adds up the figures of equal edges.</summary>
+/// <summary>
+/// Merges the function graphs of several nodes. Edges with the same source and target are combined:
+/// their rates, failures and backlogs are added, and the highest lag is used.
+/// </summary>
 internal sealed class MergedGraph : IViewMerge
 {
     public const string Edges = "edges";

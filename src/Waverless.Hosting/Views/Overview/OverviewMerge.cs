@@ -19,7 +19,7 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
 
     private readonly NodeList _nodes = new(cluster);
 
-    /// <summary>True, because the overview reports unavailable nodes as alerts.</summary>
+    /// <summary>Always true: the overview itself lists the nodes that are down, as alerts.</summary>
     public bool NamesCountedOut => true;
 
     public void Write(

@@ -80,8 +80,8 @@ internal sealed class RecordCount(IKeyspace keyspace)
     }
 
     /// <summary>
-    /// Returns the size of a key range divided by the size of the part that was counted, which ends at
-    /// <paramref name="rest"/>.
+    /// Returns the factor for extrapolating a partial count: the size of the whole range [from, to)
+    /// divided by the size of the counted part [from, rest).
     /// </summary>
     private double Factor(byte[] from, byte[] rest, byte[] to)
     {

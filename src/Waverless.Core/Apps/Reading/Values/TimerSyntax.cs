@@ -7,8 +7,8 @@ internal static class TimerSyntax
         "an interval of at least 100ms, or a cron expression of 5 or 6 fields";
 
     /// <summary>
-    /// Minimum number of words that an invalid timer must have to be reported as a cron error. Shorter
-    /// strings, such as <c>every 5m</c>, are not treated as cron expressions.
+    /// Minimum number of words for an invalid schedule to be reported as an invalid cron expression.
+    /// Shorter schedules, such as <c>every 5m</c>, are not treated as cron expressions.
     /// </summary>
     private const int FieldsMeantMin = 4;
 

@@ -77,10 +77,9 @@ internal static class WebPayload
     }
 
     /// <summary>
-    /// Returns the argument for a <c>string</c> parameter. If an HTTP request has a query string,
-    /// the result is the query parameter with the given name, or the whole query string if there is
-    /// no such parameter. If the body or the input of a call is a JSON string, the result is that
-    /// string. Otherwise, the result is the payload as text.
+    /// Returns the argument for a <c>string</c> parameter. If an HTTP request has the query parameter
+    /// <paramref name="name"/>, returns its value. Otherwise, returns the payload as text. A payload
+    /// that is a JSON string is decoded first.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// The payload is not valid text in the charset of the request.

@@ -46,9 +46,12 @@ internal sealed class RequestArguments
     public RequestNeeds Needs => new([.. _headers], _readsUser);
 
     /// <summary>
-    /// Binds a parameter. Returns null if neither the route nor an attribute determines its value.
+    /// Binds a parameter to a part of the HTTP request. Returns null if neither the route nor an
+    /// attribute specifies which part the parameter receives.
     /// </summary>
-    /// <exception cref="SignatureException">The parameter can never have a value.</exception>
+    /// <exception cref="SignatureException">
+    /// The parameter cannot be bound to the specified part.
+    /// </exception>
     public ParameterBinder? TryBind(FunctionParameter parameter)
     {
         _readsUser |= parameter.Type == typeof(ClaimsPrincipal);
