@@ -117,7 +117,7 @@ internal static class RepairCommand
         output.Line(new Phrase(report.Damage, Tone.Bad));
         output.Line(
             report.LostChanges == 0
-                ? "Acknowledged changes are lost. Their number is unknown."
+                ? "An unknown number of acknowledged changes are lost."
                 : string.Create(invariant, $"{report.LostChanges} changes to records are lost.")
         );
         foreach (var partition in report.Partitions)
@@ -126,7 +126,10 @@ internal static class RepairCommand
                 string.Create(invariant, $"{partition.Id}: keeps revision {partition.Kept}")
                     + (
                         partition.LostUpTo > partition.Kept
-                            ? string.Create(invariant, $", loses up to {partition.LostUpTo}")
+                            ? string.Create(
+                                invariant,
+                                $", loses revisions up to {partition.LostUpTo}"
+                            )
                             : ""
                     )
             );

@@ -48,6 +48,6 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     /// <summary>Returns the reason why a partition is not served.</summary>
     public string WhyClosed(PartitionId p) =>
         homes.Withheld
-        ?? $"{p} has been moving from or to this node for {MoveLimits.GateMax.TotalSeconds} s. "
+        ?? $"{p} has been moving to or from this node for {MoveLimits.GateMax.TotalSeconds} s. "
             + "Try again later.";
 }

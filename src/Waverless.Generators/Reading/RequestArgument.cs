@@ -110,12 +110,12 @@ internal sealed class RequestArgument
             ? $"is marked [From{source}], which functions do not support; expected [FromRoute], "
                 + "[FromQuery], [FromHeader], [FromBody] or [FromServices]"
         : !QueryArgument.CanRead(parameter)
-            ? "receives a value of the request, but its type is not IParsable; expected a type such "
+            ? "receives a value from the request, but its type is not IParsable; expected a type such "
                 + "as string, int, Guid or an enum"
         : source == "Route" && !IsInRoute(name)
             ? $"receives the route value '{name}', but the route does not contain it"
         : !isHttp && !ParameterShape.IsOptional(parameter)
-            ? "receives a value of HTTP requests, but they do not start the function; expected "
+            ? "receives a value from HTTP requests, but they do not start the function; expected "
                 + "[HttpTrigger] or a nullable parameter"
         : null;
 

@@ -244,7 +244,7 @@ internal sealed class ModuleInspector
                 Reject(
                     AppRejectionCode.LimitExceeded,
                     $"Its memory starts with {memory.MemoryBytes} bytes; the function "
-                        + $"'{function.Name}' may have {function.Limits.Memory} (limits: memory)."
+                        + $"'{function.Name}' may have {function.Limits.Memory} bytes (limits: memory)."
                 );
             }
         }

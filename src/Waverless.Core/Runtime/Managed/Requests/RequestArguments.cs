@@ -95,7 +95,7 @@ internal sealed class RequestArguments
         if (!QueryArgument.CanBind(parameter))
         {
             throw new SignatureException(
-                $"The parameter {parameter} receives a value of the request, but its type does not "
+                $"The parameter {parameter} receives a value from the request, but its type does not "
                     + "implement IParsable; expected a type such as string, int, Guid or an enum."
             );
         }
@@ -111,7 +111,7 @@ internal sealed class RequestArguments
         if (_declaration.Manifest.Http.IsEmpty && !parameter.IsOptional)
         {
             throw new SignatureException(
-                $"The parameter {parameter} receives a value of HTTP requests, but they do not start "
+                $"The parameter {parameter} receives a value from HTTP requests, but they do not start "
                     + "the function; expected an HTTP trigger or a nullable parameter."
             );
         }
