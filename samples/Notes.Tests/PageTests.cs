@@ -4,15 +4,9 @@ namespace Notes;
 
 public sealed class PageTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(360, ColorScheme.Dark)]
-    [InlineData(
-        1280,
-        ColorScheme.Light,
-        Skip = FullRun.Only,
-        SkipType = typeof(FullRun),
-        SkipUnless = nameof(FullRun.IsSelected)
-    )]
+    [InlineData(1280, ColorScheme.Light)]
     public async Task A_new_user_writes_finds_and_shares_a_note(int width, ColorScheme colors)
     {
         await using var browser = await Browser.OpenAsync(width, colors);

@@ -18,7 +18,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [FullRunFact]
     public async Task An_interrupted_restore_leaves_the_old_store_or_the_restored_one()
     {
         var hits = Math.Max(1, CrashSettings.Get("WAVERLESS_FAILPOINT_HITS", 1));
@@ -26,7 +26,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IDisposable
         var all = await CrashNodeProcess.FailpointsAsync();
         var places = all.Where(place => place.StartsWith(Places, StringComparison.Ordinal))
             .ToArray();
-        foreach (var place in FullRun.IsSelected ? places : [places[0], places[^1]])
+        foreach (var place in places)
         {
             for (var hit = 0; hit < hits; hit++)
             {

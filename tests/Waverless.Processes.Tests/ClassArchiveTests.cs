@@ -30,7 +30,7 @@ public sealed class ClassArchiveTests : IDisposable
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_process_that_ended_soon_has_shown_enough()
     {
         ProcessPackage.RequireProgram("java");

@@ -11,7 +11,7 @@ public sealed class ClusterStartTests
     private const int Fetched = 6014;
     private const int Refused = 6015;
 
-    [Fact]
+    [FullRunFact]
     public async Task A_class_archive_of_one_node_is_there_before_the_first_start_on_another()
     {
         ProcessPackage.RequireProgram("java");
@@ -31,7 +31,7 @@ public sealed class ClusterStartTests
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Bytecode_that_was_changed_on_its_way_is_refused_and_made_anew()
     {
         ProcessPackage.RequireProgram("python3");

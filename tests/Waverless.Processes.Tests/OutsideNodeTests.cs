@@ -32,7 +32,7 @@ public sealed class OutsideNodeTests
         await Eventually.HoldsAsync(() => Task.FromResult(!processes.Any(Signals.IsThere)));
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_redeployment_under_traffic_costs_no_request()
     {
         const int Deployments = 5;

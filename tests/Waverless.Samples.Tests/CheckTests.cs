@@ -106,7 +106,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Notes_are_written_shared_and_found()
     {
         var output = await CheckAsync("Notes");
@@ -126,7 +126,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", child.Output);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task NativeAot_runs_as_a_managed_program_too()
     {
         var output = await CheckAsync("NativeAot");

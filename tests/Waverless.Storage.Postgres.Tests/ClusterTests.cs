@@ -56,7 +56,7 @@ public sealed class ClusterTests
     /// The first checkpoint of a host must contain the entries that the host has loaded from the
     /// log.
     /// </summary>
-    [Fact]
+    [FullRunFact]
     public async Task Data_survives_checkpoints_of_several_hosts()
     {
         var database = SharedServer.NewSchema();

@@ -23,7 +23,8 @@ internal static class DeadLetterFilter
     );
     private static readonly Option<bool?> Parked = new("--parked")
     {
-        Description = "If true, only parked events, which block their key. If false, only other events",
+        Description =
+            "If true, only parked events, which block their key. If false, only other events",
     };
 
     public static void AddTo(Command command)

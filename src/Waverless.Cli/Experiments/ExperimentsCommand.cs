@@ -53,7 +53,8 @@ internal static class ExperimentsCommand
 
     private static readonly Option<FunctionKind[]> Kinds = new("--runtime")
     {
-        Description = "Measures only this runtime. May be repeated. Makes --only default to 'runtimes'",
+        Description =
+            "Measures only this runtime. May be repeated. Makes --only default to 'runtimes'",
     };
 
     private static readonly Option<string?> Out = new("--out")

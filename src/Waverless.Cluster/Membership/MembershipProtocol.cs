@@ -172,7 +172,10 @@ internal sealed class MembershipProtocol
         var message = MembershipCodec.TryDecode(bytes, out var why);
         if (message is null || message.From.Id != from)
         {
-            _output.Malformed(from, why ?? $"a message with the wrong sender id {message!.From.Id}");
+            _output.Malformed(
+                from,
+                why ?? $"a message with the wrong sender id {message!.From.Id}"
+            );
             return;
         }
 

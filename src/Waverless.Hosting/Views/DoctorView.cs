@@ -92,7 +92,8 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
             ? new Finding("clock", Standing.Ok, found)
             : new Finding("clock", Standing.Warning, found)
             {
-                Means = "Timers and key expiry can be early or late, and lists can be sorted incorrectly.",
+                Means =
+                    "Timers and key expiry can be early or late, and lists can be sorted incorrectly.",
                 Fix = "Synchronize the clocks of all machines with a time server.",
             };
     }

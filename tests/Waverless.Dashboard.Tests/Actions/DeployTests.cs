@@ -10,7 +10,7 @@ public sealed class DeployTests(Site site)
 {
     private const string Manifest = "fns:\n  fn2:\n    http.post: {call: indirect}\n";
 
-    [Fact]
+    [FullRunFact]
     public async Task An_app_is_deployed_and_rolled_back()
     {
         await using var tab = await site.OpenAsync("apps");

@@ -14,7 +14,7 @@ public sealed class SdkTests
             .Single(attribute => attribute.Key == "RepositoryRoot")
             .Value!;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("java", "javac")]
     [InlineData("node", "node")]
     [InlineData("python", "python3")]

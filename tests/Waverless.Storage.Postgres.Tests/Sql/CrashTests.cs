@@ -24,7 +24,7 @@ public sealed class CrashTests : IDisposable
     private static int Rounds =>
         Environment.GetEnvironmentVariable("WAVERLESS_CRASH_ROUNDS") is { Length: > 0 } rounds
             ? int.Parse(rounds, CultureInfo.InvariantCulture)
-            : FullRun.Choose(1, 2);
+            : 2;
 
     public void Dispose()
     {
@@ -32,7 +32,7 @@ public sealed class CrashTests : IDisposable
         _server.Dispose();
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Rows_and_messages_never_part_when_the_host_is_killed()
     {
         for (var round = 1; round <= Rounds; round++)

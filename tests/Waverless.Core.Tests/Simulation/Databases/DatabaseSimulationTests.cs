@@ -48,7 +48,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         Assert.True(begun > count, $"only {begun} chains were begun");
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(SimDatabaseDefect.NoEpochCheck, 3)]
     [InlineData(SimDatabaseDefect.NoRevisionCheck, 38)]
     public void A_missing_check_is_found(SimDatabaseDefect defect, int likely)

@@ -61,7 +61,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_called_function_that_is_not_atomic_is_found()
     {
         // Starts with the seed that found the defect when this test was written. The others run
