@@ -25,7 +25,7 @@ internal static class ClusterSettings
         }
         catch (Exception e) when (e is InvalidOperationException or OptionsValidationException)
         {
-            // The node reports the same error when it starts.
+            // Ignore the invalid cluster configuration here. The node reports it when it starts.
             return default;
         }
     }

@@ -17,7 +17,8 @@ public sealed record TestInvocation
     public required TriggerKind Trigger { get; init; }
 
     /// <summary>
-    /// Input of the function: the payload of the call, the message, or the key that started it.
+    /// Input of the function: the payload of a call, a message, or the key that triggered the
+    /// function.
     /// </summary>
     public required ReadOnlyMemory<byte> Payload { get; init; }
 

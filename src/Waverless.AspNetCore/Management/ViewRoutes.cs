@@ -5,10 +5,9 @@ using Microsoft.AspNetCore.Routing;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Serves the nodes' views, which are named queries of the management API. <c>GET .../{name}</c>
-/// returns the view with that name. <c>GET .../{name}/{id}</c> returns the view named
-/// <c>{name}/{id}</c> if it exists. Otherwise, the request passes the id to the view
-/// <c>{name}/detail</c>.
+/// Serves views, which are named queries of the management API. The request path is the name of the
+/// view, such as <c>overview/series</c>. If no view has that name, the last path segment is an item
+/// id: <c>apps/shop</c> reads the view <c>apps/detail</c> with the id <c>shop</c>.
 /// </summary>
 internal sealed class ViewRoutes(NodeAccess node)
 {

@@ -226,9 +226,9 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // If this node may run the function, two kinds of calls stay here: calls that were already
-        // forwarded, and RPCs. An RPC stays only if the function is not bound to a partition, has no
-        // scheduler of its own, and has no calls queued on this node.
+        // If this node may run the function, a call that was already forwarded runs here. An RPC also
+        // runs here if its function is not bound to a partition, has no scheduler of its own, and has
+        // no calls queued on this node.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

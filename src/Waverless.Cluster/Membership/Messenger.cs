@@ -3,7 +3,10 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Membership;
 
-/// <summary>Composes messages and adds pending updates to them.</summary>
+/// <summary>
+/// Sends the messages of the membership protocol. Adds pending member updates and load reports to
+/// them.
+/// </summary>
 internal sealed class Messenger(
     MembershipOptions options,
     MemberTable table,

@@ -4,11 +4,11 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Receives committed events in memory, so that their functions start without a disk read. The
-/// engine calls the listener once per commit that contains events or completions, in revision order
-/// per partition. The call takes place before <c>CommitAsync</c> returns, and after the commit has
-/// reached the configured durability. As an exception, an engine with a shared log may pass some
-/// events to the listener earlier.
+/// Receives committed events in memory, so that their functions start without a disk read. The engine
+/// calls the listener once per commit that contains events or completions, in revision order per
+/// partition. The call takes place after the commit has reached the configured durability and before
+/// <c>CommitAsync</c> returns. An engine with a shared log is an exception: it may call the listener
+/// before the log has confirmed the commit.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommitListener

@@ -13,8 +13,9 @@ internal readonly record struct HistoryCause
     public string? Method { get; init; }
 
     /// <summary>
-    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. The query string is included
-    /// if the function received it separately from the payload and the history stores inputs.
+    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. The path includes the
+    /// query string only if the history stores inputs and the query string was not the function's
+    /// payload.
     /// </summary>
     public string? Path { get; init; }
 

@@ -38,8 +38,8 @@ public interface IInvocationHost
     ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct);
 
     /// <summary>
-    /// Reads several keys. All keys of a partition come from the same snapshot. By default, the keys
-    /// are read one after the other.
+    /// Reads several keys. All keys of a partition come from the same snapshot, except in the default
+    /// implementation, which calls <see cref="GetAsync"/> for one key after the other.
     /// </summary>
     /// <param name="keys">Keys that the function can read with <see cref="GetAsync"/>.</param>
     /// <param name="ct">Cancels the operation.</param>

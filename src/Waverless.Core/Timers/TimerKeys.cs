@@ -27,7 +27,9 @@ internal static class TimerKeys
     public static byte[] TimerOf(string name, bool isDeclared) =>
         [.. isDeclared ? "timer/d/"u8 : "timer/c/"u8, .. Encoding.UTF8.GetBytes(name)];
 
-    /// <summary>Returns the key of a timer's alarm.</summary>
+    /// <summary>
+    /// Returns the key of a timer's alarm, which is a record that expires when the timer is due.
+    /// </summary>
     public static byte[] AlarmOf(ReadOnlySpan<byte> timer) => [.. Alarm, .. timer[Timer.Length..]];
 
     /// <summary>Returns the key of the timer to which an alarm belongs.</summary>

@@ -99,8 +99,8 @@ internal static class UnrecordedEffects
     /// </summary>
     private static bool CreatesTask(MemberUse use, WorkflowCode code)
     {
-        // Checks the return type of the generic definition. A collection method that returns a stored
-        // task declares a type parameter as its return type, and is therefore not reported.
+        // Use the generic definition of the method, so that methods such as Queue<Task>.Dequeue are
+        // not reported. They return an existing task, and their declared return type is only T.
         if (
             use.Member.OriginalDefinition
                 is not IMethodSymbol { MethodKind: MethodKind.Ordinary } method
@@ -122,8 +122,9 @@ internal static class UnrecordedEffects
     }
 
     /// <summary>
-    /// Returns whether an object received the workflow context when it was created, or completes its
-    /// tasks on the workflow's thread.
+    /// Returns whether workflow code may await the tasks of an object. This is allowed if the object
+    /// received the workflow context when it was created. It is also allowed for a few in-memory
+    /// types, such as <c>MemoryStream</c>, whose tasks complete on the workflow's thread.
     /// </summary>
     private static bool BelongsToWorkflow(IOperation value, WorkflowCode code)
     {

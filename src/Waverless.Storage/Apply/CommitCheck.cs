@@ -32,8 +32,8 @@ internal sealed class CommitCheck(
     public DeferredCounts? DeferredMax { get; private set; }
 
     /// <summary>
-    /// Whether <see cref="DeferredMax"/> exists to protect disk space. If true, a commit that exceeds
-    /// the limit is rejected as if the disk were full.
+    /// Whether the purpose of the limits in <see cref="DeferredMax"/> is to keep disk space free. If
+    /// true, a commit that exceeds them is rejected as if the disk were full.
     /// </summary>
     public bool IsReserve { get; private set; }
 

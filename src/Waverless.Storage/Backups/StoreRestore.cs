@@ -71,8 +71,8 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
     }
 
     /// <summary>
-    /// Flushes all files in a folder to disk. RocksDB itself flushes only its log when it writes the
-    /// new identity of the restored store.
+    /// Flushes all files in a folder to disk. This is necessary because RocksDB flushes only its
+    /// write-ahead log when the restore writes to the copied store.
     /// </summary>
     private static void FlushAll(string folder)
     {

@@ -61,16 +61,15 @@ internal sealed partial class Partition
             var end = Apply(group, first);
             if (log.IsLost)
             {
-                // The results are unreliable, because the local copy of the partition may have been
-                // deleted while the commits were being applied.
+                // Discard the results of Apply. The local copy of the partition may have been deleted
+                // while the commits were being applied.
                 return;
             }
 
             if (_batch.Count > 0)
             {
-                // Publish the revision up to which the change log is trimmed before the batch deletes
-                // those records. Otherwise watchers could mistake the first remaining record for the
-                // start of the change log.
+                // The batch deletes old records of the change log. Update Progress.Floor before the
+                // batch is written, so that watchers can detect that those records are missing.
                 Progress.Floor = _trimmer.TrimInto(_batch, State());
             }
 

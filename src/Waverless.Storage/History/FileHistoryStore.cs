@@ -131,7 +131,7 @@ internal sealed class FileHistoryStore(
         }
         catch (IOException)
         {
-            // This was the oldest file, and it was deleted during the search.
+            // The file was deleted during the search, because it was the oldest history file.
             return false;
         }
     }
@@ -203,8 +203,8 @@ internal sealed class FileHistoryStore(
         Close();
         if (_segments is [.., { IsEmpty: true } unused])
         {
-            // Delete the unused file. Otherwise, a disk without room for a record would fill up
-            // with empty files.
+            // Delete the last file, which contains no records. Otherwise, each failed write on a full
+            // disk would leave another empty file.
             _segments = _segments.Remove(unused);
             unused.Delete();
         }

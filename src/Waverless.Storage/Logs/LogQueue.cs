@@ -50,8 +50,8 @@ internal sealed class LogQueue(
     public ulong Applied => Volatile.Read(ref _applied);
 
     /// <summary>
-    /// Waits until the queue has room for another group or, if <c>untilEmpty</c> is true, until the
-    /// queue is empty.
+    /// Waits until the queue has room for another commit group. If <c>untilEmpty</c> is true, waits
+    /// until the queue is empty instead.
     /// </summary>
     public ValueTask WaitAsync(bool untilEmpty)
     {
@@ -98,8 +98,8 @@ internal sealed class LogQueue(
         group.Records = batch.Encoded.ToArray();
         var isFirst = Begin(group);
 
-        // Send the entry first, so that the database write runs in parallel with the write to the local
-        // copy.
+        // Send the commits to the shared log first, so that the database writes them while this node
+        // writes its local copy.
         var sending = isFirst ? SendAsync([group]) : default;
         var written = context.Keyspace.Write(batch, sync: false);
         if (!written.IsWritten)
@@ -241,8 +241,8 @@ internal sealed class LogQueue(
             }
         }
 
-        // No other thread can be reporting events now, because the events of all earlier groups have
-        // been reported.
+        // No other thread can be calling the commit listener for this partition now, because the
+        // events of all earlier commit groups have been reported.
         announce(group);
         group.IsAnnounced = true;
         group.AnswerEarly();
@@ -259,7 +259,8 @@ internal sealed class LogQueue(
                 log.Lose(outcome);
             }
 
-            // Send the next entry first, so that the database writes it while the results are returned.
+            // Send the waiting commits first, so that the database writes them while the results of
+            // the previous commits are returned to their callers.
             var next = log.IsLost ? null : Take(mayEnd: false);
             sending = next is null ? default : SendAsync(next);
             Settle(sent, log.OutcomeOf(outcome));

@@ -5,7 +5,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Moves;
 
 /// <summary>
-/// Reads a snapshot of a partition, then the records that changed in the meantime.
+/// Reads the records of a partition from a snapshot, and then the records that have changed since the
+/// snapshot was taken.
 /// </summary>
 internal sealed class PartitionExport : IPartitionExport
 {
@@ -30,7 +31,7 @@ internal sealed class PartitionExport : IPartitionExport
         _keyspace = keyspace;
         _partition = partition;
 
-        // Start recording before taking the snapshot, so that no write in between is missed.
+        // Start tracking changed keys before the snapshot is taken, so that no write is missed.
         _touched = new TouchedKeys(TouchedMax);
         partition.Record(_touched);
         _view = keyspace.OpenSnapshot();

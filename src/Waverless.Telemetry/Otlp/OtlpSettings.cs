@@ -34,7 +34,7 @@ internal sealed class OtlpSettings
             values[Endpoint] = endpoint.OriginalString;
         }
 
-        // Default of the OpenTelemetry specification. The library's default is gRPC.
+        // Default to HTTP, as the OpenTelemetry specification does. The .NET library would use gRPC.
         values.TryAdd(Protocol, "http/protobuf");
         Values = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
     }

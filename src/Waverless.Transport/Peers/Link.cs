@@ -129,7 +129,8 @@ internal sealed class Link
         Task<PostLane> opening;
         lock (_gate)
         {
-            // A failure to open the channel does not end the link, so the next message must try again.
+            // If opening the channel for one-way messages failed earlier, try again. Such a failure
+            // does not end the link.
             if (_posts is null or { IsCompleted: true, IsCompletedSuccessfully: false })
             {
                 _posts = OpenPostsAsync();
@@ -363,8 +364,8 @@ internal sealed class Link
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // Ignore the error, because one request channel is enough. If the connection was lost,
-            // the first channel reports it.
+            // Ignore the error, because the link already has one request channel, which is enough. If
+            // the connection was lost, that channel reports the loss.
         }
     }
 

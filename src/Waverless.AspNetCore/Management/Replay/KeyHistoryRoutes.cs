@@ -198,8 +198,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var batch = new KvBatch();
         if (now.State == PastState.Absent)
         {
-            // Require that the key is unchanged, not only absent: the key may have been written and
-            // deleted again since it was read.
+            // Requiring that the key is absent is not enough, because the key may have been written
+            // and deleted again since it was read. Require that the key has not changed at all.
             byte[] next = [.. place.Key.Span, 0];
             var since = Math.Max(now.Seen, now.Number);
             batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);

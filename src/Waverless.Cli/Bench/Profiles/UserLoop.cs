@@ -33,7 +33,7 @@ internal sealed class UserLoop(LoadPlan plan, IReadOnlyList<ILoadTarget> targets
         CancellationToken ct
     )
     {
-        // The same profile always produces the same calls.
+        // Seed with the user's number, so that each run of a profile selects the same calls.
         var random = new Random(user);
         while (time.GetElapsedTime(from) is var at && at < plan.Length)
         {

@@ -18,8 +18,9 @@ internal sealed record StoreLoss(string Code, string Text)
         + " lost permanently, run 'waverless repair --anew' with the data folder first.";
 
     /// <summary>
-    /// Whether the host may accept the data loss. False if the store would reuse revision numbers,
-    /// because other nodes would then ignore this node's messages as duplicates.
+    /// Whether the host may accept the data loss. False if the store would assign revision numbers
+    /// that the node has used before. Other nodes would then ignore this node's messages as
+    /// duplicates.
     /// </summary>
     public bool CanBeAccepted { get; init; } = true;
 

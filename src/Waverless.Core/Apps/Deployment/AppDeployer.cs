@@ -80,8 +80,8 @@ internal sealed class AppDeployer(
                 && current.Version.Hash == version.Hash
             )
             {
-                // A concurrent deployment of the same version has finished first, so the validated
-                // copy is not needed.
+                // This version is already deployed. If TryAsync has loaded another copy of it, unload
+                // that copy.
                 Discard(_tried.Take(version.App, version.Hash));
                 return current;
             }
@@ -254,8 +254,8 @@ internal sealed class AppDeployer(
     {
         try
         {
-            // Check the app's data again, because the app may have stored its first data while the
-            // new version was loading.
+            // Check again that the new version can access the app's existing data. The app may have
+            // stored data for the first time while the new version was loading.
             await Data.CheckAsync(version.Package.Manifest, current?.Manifest, isTrial: false, ct);
             var app = new DeployedApp(version, loaded, loader.FindManifest, time);
             prepare?.Invoke();

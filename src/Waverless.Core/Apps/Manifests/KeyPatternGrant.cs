@@ -9,9 +9,9 @@ public sealed record KeyPatternGrant(KeyPattern Pattern, KeyOperations Operation
     public int Line { get; init; }
 
     /// <summary>
-    /// Index of the placeholder whose value determines the partition of a key, starting at 0. Null
-    /// if there is none. The keys are then in partition 0, unless another grant of the app
-    /// determines their partition.
+    /// Zero-based index of the placeholder whose value determines the partition of a key. If the
+    /// index is null, the keys are in partition 0, unless another grant of the app determines their
+    /// partition.
     /// </summary>
     public int? PartitionPlaceholder { get; init; }
 }

@@ -38,8 +38,8 @@ internal static class ManifestText
         Line(text, $"function {function.Name} rpc {function.Rpc}");
         Line(text, $"limits {function.Limits}");
         Line(text, $"modes {function.Instance} {function.Commit} {function.Isolation}");
-        // Use the Windows name of the timer's time zone if it is set, so that the hashes of stored
-        // packages do not change.
+        // If the manifest uses the Windows name of a time zone, hash that name instead of the IANA
+        // name. Otherwise, the hashes of stored packages would change.
         var timer = function.Timer?.Describe(function.Timer.WindowsZone ?? function.Timer.Zone);
         Line(text, $"events {function.ValueAtEvent} {function.OnPoison} {timer}");
         Line(text, $"home {function.Home}");
@@ -66,7 +66,8 @@ internal static class ManifestText
             Line(text, $"trigger {trigger.Kind} {trigger.Pattern} {trigger.Condition}");
         }
 
-        // Omitted when not set, so that packages of earlier versions keep their hash.
+        // This setting is omitted when it is not set, so that packages from earlier releases of
+        // Waverless keep their hash.
         if (function.Messages)
         {
             Line(text, $"messages {function.Messages}");

@@ -71,10 +71,13 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         _passed.HasWanted
         || (_frontier.IsSpilled && ReadyCount <= memoryMax / 4 && _readyBytes <= bytesMax / 4);
 
-    /// <summary>Whether the next read from disk loads the skipped events of one ordering key.</summary>
+    /// <summary>
+    /// Whether the next read from disk is for the events of one ordering key that were left on disk
+    /// to save memory.
+    /// </summary>
     public bool WantsPassed => _passed.HasWanted;
 
-    /// <summary>Maximum size of one read.</summary>
+    /// <summary>Maximum number of events and bytes in one read from disk.</summary>
     public LaneReadLimit ReadMax { get; } =
         new(Math.Max(1, memoryMax / 4), Math.Max(1, bytesMax / 4));
 
@@ -127,7 +130,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         _frontier.EndRead(page.Last, page.IsLast);
     }
 
-    /// <summary>Starts to read the skipped events of one ordering key from disk.</summary>
+    /// <summary>
+    /// Starts to read the events of one ordering key that were left on disk to save memory.
+    /// </summary>
     public SkippedKeyRead BeginPassedRead() => _passed.BeginRead(_frontier);
 
     /// <summary>
@@ -164,7 +169,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         PassOn(read.Key);
     }
 
-    /// <summary>Ends a failed read of skipped events, so that the read is repeated.</summary>
+    /// <summary>
+    /// Ends a read from <see cref="BeginPassedRead"/> that has failed, so that the read is repeated.
+    /// </summary>
     public void AbandonPassedRead(in SkippedKeyRead read)
     {
         _passed.EndRead(read.Start);
@@ -211,7 +218,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>
-    /// Takes the next event whose ordering key is free or already held by the event.
+    /// Takes the next event that can run, which requires that no other event holds its ordering key.
+    /// Returns false if no event can run.
     /// </summary>
     /// <param name="onlyHeld">Whether to take only events that hold their ordering key.</param>
     /// <param name="pending">The event.</param>
@@ -308,7 +316,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>
-    /// Puts an event back into the queue of events that wait for its ordering key.
+    /// Queues an event again as blocked. The event waits until its ordering key is free.
     /// </summary>
     public void ReturnBlocked(PendingEvent pending)
     {
@@ -335,8 +343,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // The first event of each ordering key releases that key. Iterate in reverse, so that the key
-        // is released only after its later events have been handled.
+        // Several events of the batch can have the same ordering key. Only the first of them releases
+        // the key. Iterate in reverse, so that the others are reset before the key is released.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

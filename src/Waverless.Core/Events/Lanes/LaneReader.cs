@@ -3,9 +3,10 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Reads the events of a lane from disk when there is room in memory. Retries are read first, because each
-/// one holds an ordering key that later ready events wait for. Next come events that were skipped earlier
-/// because of their ordering key, and then all remaining events. Only one read runs at a time.
+/// Reads the events of a lane from disk when there is room in memory. Only one read runs at a time.
+/// Events that wait for a retry are read first, because they block later events with the same
+/// ordering key. Next are the events that were left on disk while their ordering key was in use. All
+/// other events are read last.
 /// </summary>
 /// <param name="inbox">Inbox of the partition.</param>
 /// <param name="lane">The lane.</param>

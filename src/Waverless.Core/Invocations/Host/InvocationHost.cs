@@ -11,8 +11,8 @@ using Waverless.Transactions;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Provides a running function with access to keys, locks, calls and logging. After an instance is
-/// closed, other invocations reuse it.
+/// Provides a running function with access to keys, locks, calls and logging. After this object is
+/// closed, it is reused for other invocations.
 /// </summary>
 internal sealed partial class InvocationHost(FunctionRunner runner)
     : IInvocationHost,
@@ -30,8 +30,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     private bool _isCold;
     private bool _hasWaited;
 
-    // When the function processes a batch of events: index of the event for which _ownKey was
-    // created.
+    // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
     private int _begun;
     private TraceRef _trace;
     private Activity? _activity;

@@ -5,9 +5,9 @@ using Waverless.Diagnostics.Runs;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// In-memory statistics of the invocations that ended on this node, by function and time step. A
-/// step is closed by the first invocation or read after its end, or by <see cref="Look"/>.
-/// Thread-safe.
+/// In-memory statistics of the invocations that ended on this node, by function and time step. When a
+/// time step has elapsed, it is closed by the next invocation, the next read, or a call to
+/// <see cref="Look"/>. Thread-safe.
 /// </summary>
 internal sealed class RunStatistics
 {
@@ -107,8 +107,9 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Returns the time series of the node's statistics since the given time. With a filter, the series
-    /// covers only the matching functions that have their own time series.
+    /// Returns the time series of the node's statistics since the given time. With a filter, the
+    /// result covers the matching functions, but only those among the node's busiest. No time series
+    /// is kept for the other functions.
     /// </summary>
     public List<RunStep> Course(
         long start,

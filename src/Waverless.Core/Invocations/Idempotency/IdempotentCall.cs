@@ -33,8 +33,8 @@ internal sealed class IdempotentCall(
     public PayloadFingerprint Fingerprint { get; } = fingerprint;
 
     /// <summary>
-    /// Adds the call's idempotency record to a commit. Also adds, as the commit's last condition,
-    /// that this record does not exist yet.
+    /// Adds the call's idempotency record to a commit. Also adds a condition that the record does not
+    /// exist yet. This condition is the last one in the commit.
     /// </summary>
     public void AddTo(Commit commit, in InvocationResult result, KvLimits limits)
     {

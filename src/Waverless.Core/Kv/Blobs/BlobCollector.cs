@@ -26,7 +26,8 @@ internal sealed class BlobCollector : IDisposable
     // during a check causes another check.
     private readonly ConcurrentDictionary<PartitionId, int> _states = new();
 
-    // Partitions in which other nodes may be writing blobs that have no lease on this node yet.
+    // Partitions that this node has just opened or taken over. Other nodes may be writing blobs to
+    // these partitions, and this node has not granted leases for those blobs yet.
     private readonly ConcurrentDictionary<PartitionId, bool> _arrived = new();
 
     /// <param name="engine">The store.</param>
@@ -189,8 +190,8 @@ internal sealed class BlobCollector : IDisposable
     }
 
     /// <summary>
-    /// Marks a blob for deletion if its key does not refer to it. The commit fails if the key has
-    /// changed in the meantime.
+    /// Marks a blob for deletion if its key does not refer to it. The blob is not marked if the key
+    /// changes during this check.
     /// </summary>
     /// <param name="partition">Partition of the blob.</param>
     /// <param name="id">Id of the blob.</param>
@@ -234,8 +235,8 @@ internal sealed class BlobCollector : IDisposable
         var result = await _commits.CommitAsync(partition, commit, CancellationToken.None);
         if (result.Status == CommitStatus.ConditionFailed)
         {
-            // The key has changed in the meantime. That change triggers another check for unused
-            // blobs.
+            // The blob's key has changed since it was read. That change triggers another check for
+            // unused blobs.
             return;
         }
 

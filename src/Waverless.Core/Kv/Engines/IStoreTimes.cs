@@ -17,7 +17,7 @@ internal interface IStoreTimes
     AheadTimes? FindAhead(PartitionId partition, long momentMs);
 }
 
-/// <summary>Store times of commits that were made while the clock was ahead.</summary>
+/// <summary>Store times of commits that were made while the clock was set to a future time.</summary>
 /// <param name="FirstMs">Store time of the first of these commits in Unix milliseconds.</param>
 /// <param name="LastMs">Latest store time of these commits in Unix milliseconds.</param>
 internal readonly record struct AheadTimes(long FirstMs, long LastMs);

@@ -8,8 +8,8 @@ namespace Waverless.Timers;
 internal sealed class TimerSchedule
 {
     /// <summary>
-    /// Lengths in milliseconds of the periods before the current time that are searched for a timer's
-    /// latest occurrences. The shortest period is searched first.
+    /// How far to search back from the current time for a timer's latest occurrences, in
+    /// milliseconds. If a search finds too few occurrences, it is repeated with the next value.
     /// </summary>
     private static readonly long[] Spans =
     [

@@ -101,7 +101,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Approximate size of the stored item in bytes.</summary>
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;
 
-    /// <summary>Describes a step in error messages.</summary>
+    /// <summary>Returns a description of the item for use in error messages.</summary>
     public override string ToString() => Describe(Kind, Name);
 
     public static string Describe(HistoryKind kind, string name) =>

@@ -8,7 +8,8 @@ namespace Waverless.Workflows;
 internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 {
     /// <summary>
-    /// Maximum number of cached names of steps that use SQL. At this limit, the set is cleared.
+    /// Maximum number of step names that are remembered as using SQL. When this number is exceeded,
+    /// all names are discarded.
     /// </summary>
     private const int SqlStepsKept = 1_000;
 

@@ -92,7 +92,8 @@ internal static class WorkflowFunction
                     : StartAsync(context),
             builder =>
             {
-                // The history of the workflow already contains the payloads of its messages.
+                // Store no payloads in the invocation history, because the workflow's own history
+                // already contains them.
                 builder.History(HistoryMode.Metadata);
                 configure?.Invoke(builder);
                 builder.Workflow();

@@ -65,8 +65,8 @@ internal sealed partial class WorkflowTurn
         }
         finally
         {
-            // Wait for all running steps. If a commit has failed, this turn of the workflow is
-            // repeated, and the steps of the failed attempt must have ended by then.
+            // Wait until all running steps have ended. After a failed commit, the steps run again,
+            // and they must not overlap with the steps of this attempt.
             while (_running > 0)
             {
                 _abandoned?.Cancel();
@@ -91,8 +91,8 @@ internal sealed partial class WorkflowTurn
             _ = ExecuteAsync(step, scope, usesSql, _abandoned.Token);
             if (!usesSql && scope.Transaction is not null)
             {
-                // Do not start more steps for now. This step holds a database connection, and the next
-                // step could block this thread by waiting for that connection.
+                // The step that was just started holds a database connection. Start no more steps for
+                // now, because they could block this thread while they wait for that connection.
                 return;
             }
         }
@@ -160,8 +160,8 @@ internal sealed partial class WorkflowTurn
 
         try
         {
-            // Commits earlier history items first, because the step's result must be the first item in the
-            // commit that contains the step's database transaction.
+            // The step's result is committed together with the step's database transaction, and must
+            // be the first history item in that commit. Commit all earlier history items first.
             while (_saved < _history.Count)
             {
                 Save();

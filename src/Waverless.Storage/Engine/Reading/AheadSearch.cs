@@ -9,7 +9,9 @@ namespace Waverless.Storage.Engine;
 /// </summary>
 internal static class AheadSearch
 {
-    /// <summary>Maximum number of commits to read without a match before the search ends.</summary>
+    /// <summary>
+    /// Maximum number of commits that are searched for one with a future timestamp.
+    /// </summary>
     private const int PassedMax = 100_000;
 
     public static AheadTimes? Find(EngineContext context, Partition partition, long momentMs)

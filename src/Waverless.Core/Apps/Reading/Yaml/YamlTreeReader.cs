@@ -204,8 +204,8 @@ internal sealed class YamlTreeReader
     }
 
     /// <summary>
-    /// Reports invisible characters in a key. No valid name contains them, so they were typed by
-    /// mistake.
+    /// Reports an error if an unquoted key contains an invisible character. No valid name contains
+    /// such a character.
     /// </summary>
     private void CheckKey(YamlScalar key)
     {

@@ -31,9 +31,10 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     public static FunctionParameter[] Of(Delegate function)
     {
-        // Parameter types come from the delegate type, because variance can make them more specific
-        // than the method's. Names and attributes come from the target method. That method has an
-        // additional first parameter if the delegate is closed over its first argument.
+        // Take the parameter types from the delegate type, because they can be more specific than
+        // those of the target method (contravariance). Take names and attributes from the target
+        // method. If the delegate is closed over its first argument, the method has one more
+        // parameter than the delegate.
         var wanted = function.GetType().GetMethod("Invoke")!.GetParameters();
         var declared = function.Method.GetParameters();
         var first = declared.Length - wanted.Length;

@@ -27,8 +27,8 @@ internal sealed class ActiveCount
         while (Volatile.Read(ref _count) != 0)
         {
             var signal = PendingSignal();
-            // The count is read again after the signal is set. Otherwise, the last invocation could
-            // end in between without completing the signal.
+            // Read the count again. If the last invocation ended before the signal was created,
+            // nothing would complete the signal.
             if (Volatile.Read(ref _count) != 0)
             {
                 await signal.Task.OrCancelledAsync(ct);
