@@ -70,9 +70,9 @@ public sealed class WaverlessHttpOptions
     public bool RequireApiKeyOnLoopback { get; set; }
 
     /// <summary>
-    /// Whether all callers of a function see the details of failures with status 500 or higher,
-    /// which may quote an exception. Callers with a role in the management API always see them.
-    /// Null shows them to all callers only in the environment <c>Development</c>.
+    /// Whether all callers of a function see error details in responses with status 500 or higher.
+    /// The details may contain exception text. Callers with a role in the management API always see
+    /// the details. If null, other callers see them only in the environment <c>Development</c>.
     /// </summary>
     /// <value>Default: null.</value>
     public bool? DetailedErrors { get; set; }

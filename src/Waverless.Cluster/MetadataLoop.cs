@@ -5,6 +5,7 @@ namespace Waverless.Cluster;
 /// <summary>Watches the cluster's metadata, and retries while it is unavailable.</summary>
 internal static class MetadataLoop
 {
+    /// <summary>Calls <paramref name="follow"/> repeatedly until the loop is stopped.</summary>
     /// <param name="follow">
     /// Reads the metadata and watches it for changes. Called again whenever its task ends.
     /// </param>

@@ -24,7 +24,8 @@ internal static class ExchangeHeaders
     private const string State = "tracestate";
 
     /// <summary>
-    /// Sets the headers and removes values that the caller sent under the same names.
+    /// Sets headers for the invocation id, the caller's IP address, the URL scheme and the current
+    /// trace, if any. Removes values that the caller sent under the same names.
     /// </summary>
     public static void Set(HttpRequestHeaders headers, HttpContext context, string call)
     {

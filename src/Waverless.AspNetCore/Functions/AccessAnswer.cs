@@ -15,9 +15,9 @@ internal sealed class AccessAnswer : IAuthorizationMiddlewareResultHandler
     private readonly AuthorizationMiddlewareResultHandler _host = new();
 
     /// <summary>
-    /// Registers this class, unless the host has a handler of its own. <c>AddWaverless</c> finds this
-    /// method by name, because the package that contains <c>AddWaverless</c> does not reference this
-    /// package.
+    /// Registers this class, unless the host has its own
+    /// <see cref="IAuthorizationMiddlewareResultHandler"/>. <c>AddWaverless</c> finds this method by
+    /// name, because the package that contains <c>AddWaverless</c> does not reference this package.
     /// </summary>
     public static void Register(IServiceCollection services)
     {

@@ -51,8 +51,8 @@ internal static class FunctionMethods
     }
 
     /// <summary>
-    /// Rejects a request whose path matches a function's own route if no matching route allows the
-    /// request's HTTP method.
+    /// Rejects a request because none of the function routes that match its path allows its HTTP
+    /// method.
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="routes">Routes that match the path of the request.</param>

@@ -7,7 +7,10 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Cascades;
 
-/// <summary>Receives updates about the cascades that callers on this node wait for.</summary>
+/// <summary>
+/// Receives reports from other nodes about cascades that callers on this node wait for. A cascade
+/// consists of all events that a call causes, directly or indirectly.
+/// </summary>
 internal sealed class CascadeRequests(CascadeRegistry registry)
 {
     // The last message received from each node. A node sends its messages one at a time, so a message

@@ -16,7 +16,8 @@ internal static class MoveLimits
     public const int MovesMax = 4;
 
     /// <summary>
-    /// Maximum number of times that changed records are copied before the shards are closed.
+    /// Maximum number of rounds in which a move copies changed records while its shards still accept
+    /// commits.
     /// </summary>
     public const int RoundsMax = 5;
 

@@ -1,33 +1,35 @@
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// The steps of a move. Tests stop a node after each of them to check that no data is lost.
+/// The steps of moving shards from a source node to a target node. Tests stop a node after each step
+/// to check that no data is lost.
 /// </summary>
 internal enum MoveStep
 {
-    /// <summary>The target has accepted the move. Nothing is copied yet.</summary>
+    /// <summary>The target node has accepted the move. Nothing is copied yet.</summary>
     Begun,
 
     /// <summary>All data was copied once while commits continued.</summary>
     Copied,
 
     /// <summary>
-    /// The source rejects commits to the shards, but has not recorded this on disk yet.
+    /// The source node rejects commits to the moving shards, but has not recorded this on disk yet.
     /// </summary>
     Closed,
 
     /// <summary>
-    /// The source has recorded on disk that the shards reject commits. This record is the fence.
+    /// The source node has fenced the moving shards: it has recorded on disk that they reject
+    /// commits.
     /// </summary>
     Fenced,
 
     /// <summary>
-    /// The target has received all data, but not yet the message that completes the import.
+    /// The target node has received all data, but not yet the message that completes the import.
     /// </summary>
     Sent,
 
     /// <summary>
-    /// The target has checked and stored all data. The placement map is still unchanged.
+    /// The target node has checked and stored all data. The placement map is still unchanged.
     /// </summary>
     Finished,
 
@@ -35,41 +37,49 @@ internal enum MoveStep
     MapChanged,
 
     /// <summary>
-    /// The source has deleted a partition that has moved. The shard is still fenced on the source.
+    /// The source node has deleted its copy of a moved partition. The partition's shard is still
+    /// marked on that node's disk as rejecting commits.
     /// </summary>
     Deleted,
 
     /// <summary>
-    /// The source has deleted all data of the shard and removed the shard's fence.
+    /// The source node has deleted all data of a moved shard, and the record that made the shard
+    /// reject commits.
     /// </summary>
     SourceUnfenced,
 
     /// <summary>
-    /// The target expects the shards. The source has not received the response yet.
+    /// The target node is ready to receive the shards, but has not confirmed this to the source node
+    /// yet.
     /// </summary>
     ImportBegun,
 
     /// <summary>
-    /// The target has written a chunk. The source has not received the response yet.
+    /// The target node has written a chunk of records, but has not confirmed this to the source node
+    /// yet.
     /// </summary>
     ImportWritten,
 
     /// <summary>
-    /// The target has checked and stored all data. The source has not received the response yet.
+    /// The target node has checked and stored all data, but has not confirmed this to the source node
+    /// yet.
     /// </summary>
     ImportFinished,
 
     /// <summary>The new placement map is on disk. The node does not serve its new shards yet.</summary>
     Remembered,
 
-    /// <summary>The events of a shard were loaded. The shard is still closed.</summary>
+    /// <summary>
+    /// The target node has loaded the events of a shard, but does not serve the shard yet.
+    /// </summary>
     EventsRead,
 
     /// <summary>
-    /// The target has deleted the shard's fence from its disk, but does not serve the shard yet.
+    /// The target node has deleted any record on its disk that made a shard reject commits. The node
+    /// does not serve the shard yet.
     /// </summary>
     TargetUnfenced,
 
-    /// <summary>The shard is served. None of its events runs yet.</summary>
+    /// <summary>The target node serves a shard, but has not started the shard's events yet.</summary>
     Opened,
 }

@@ -34,8 +34,8 @@ internal sealed class PartitionCopies(MoveParts parts)
             return true;
         }
 
-        // The snapshot is opened only to read the owner's revision. Older nodes support no other request
-        // that returns the revision.
+        // Ask the owner to open a snapshot, only to get the partition's revision from the reply.
+        // Older nodes support no other request that returns the revision.
         var answer = await parts.Peers.AskAsync(
             owner,
             ClusterMessages.Snapshot,
@@ -87,8 +87,9 @@ internal sealed class PartitionCopies(MoveParts parts)
     }
 
     /// <summary>
-    /// Returns whether the owner's incarnation of a partition matches this node's. If a backup was
-    /// restored on this node, the incarnation from before the restore also counts as a match.
+    /// Returns whether the owner's copy and this node's copy of a partition have the same
+    /// <see cref="Kv.Revision.Incarnation"/>. If this node was restored from a backup, the number
+    /// from before the restore also matches.
     /// </summary>
     private bool IsSame(uint theirs, uint own) =>
         theirs == 0

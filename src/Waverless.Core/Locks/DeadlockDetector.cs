@@ -181,8 +181,9 @@ internal sealed class DeadlockDetector(
     }
 
     /// <summary>
-    /// Removes all waits that can end without intervention, and returns a deadlock among the rest.
-    /// Returns null if there is none.
+    /// Finds a deadlock. First removes from <paramref name="waits"/> every invocation that no other
+    /// invocation in the list blocks, until no more can be removed. Returns null if there is no
+    /// deadlock.
     /// </summary>
     private static (BlockedInvocation Wait, string Deadlock)? FindCircle(
         List<BlockedInvocation> waits

@@ -26,7 +26,8 @@ internal interface IClusterConnection : IDisposable
     IRemoteLocks Locks { get; }
 
     /// <summary>
-    /// Reports the progress of a cascade to the node on which a caller waits for that cascade.
+    /// Reports the progress of a cascade (all events that one call causes) to the node on which the
+    /// caller waits.
     /// </summary>
     ICascadeReporter Cascades { get; }
 

@@ -53,8 +53,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             }
             else
             {
-                // This run already blocks the commits of other atomic functions, so the conflict came
-                // from a writer that is not blocked. Give that writer time to finish.
+                // This invocation already prevents other atomic functions from committing, so the
+                // conflict came from another kind of writer. Give that writer time to finish.
                 await Task.Delay(Pause(), runner.Pauses, bound.Token);
             }
         }

@@ -89,7 +89,8 @@ internal sealed class CallRun(
         }
         finally
         {
-            // The function's requests must not reach the invocation's host after this method has returned.
+            // Stop serving the function's requests, because none may run after this method has
+            // returned.
             await running.Requests.CloseAsync();
             connection.End(running);
         }

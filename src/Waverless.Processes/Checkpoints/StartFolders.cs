@@ -44,7 +44,7 @@ internal sealed class StartFolders(string root, long bytesMax, TimeProvider time
             }
 
             AppFolder.Create(versions);
-            // Deletes the folders of versions that were replaced while the node was stopped.
+            // Delete the folders of app versions that were replaced while the node was stopped.
             foreach (var left in Unused(versions))
             {
                 AppFolder.Remove(left.FullName);

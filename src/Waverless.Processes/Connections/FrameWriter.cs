@@ -19,7 +19,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     private bool _isSending;
     private bool _isBroken;
 
-    // Number of callers that are about to resume and may write.
+    // Number of tasks that were registered with Expect and have not called Came yet.
     private int _expected;
 
     /// <summary>Number of queued bytes that have not been passed to the socket yet.</summary>

@@ -156,7 +156,8 @@ internal sealed class StandbySource(
         {
             if (_isClosed || _next != next)
             {
-                // The process is in use, and the code that uses it handles its exit.
+                // The process is no longer on standby: a caller has taken it, or this object is being
+                // disposed.
                 return;
             }
 

@@ -6,7 +6,9 @@ namespace Waverless.Storage.Apply;
 /// </summary>
 internal enum KeySpace : byte
 {
-    /// <summary>Format version, incarnation and partition names of the node.</summary>
+    /// <summary>
+    /// Records about the store itself, such as its format version and the names of its partitions.
+    /// </summary>
     Meta = 1,
 
     /// <summary>Keys and values of the app.</summary>
@@ -40,8 +42,8 @@ internal enum KeySpace : byte
     Deadlines = 10,
 
     /// <summary>
-    /// Number of keys and total size of the values. This record exists only after the first commit
-    /// that has a quota.
+    /// Number of keys and total size of the values. This record exists only after a commit has
+    /// specified a storage quota.
     /// </summary>
     Usage = 11,
 

@@ -64,8 +64,8 @@ internal sealed class PartitionDirectory(EngineContext context)
                 Encoding.UTF8.GetString(key[HeadBytes..]),
                 key[PartitionKeys.PrefixBytes + 1]
             );
-            // A partition that was imported from another node keeps its incarnation number. The
-            // record contains the difference between this number and the store's incarnation number.
+            // An imported partition keeps the Revision.Incarnation that it had on its previous node.
+            // The offset is the difference between that number and this store's incarnation number.
             var offset =
                 cursor.Value.Length < 2 * sizeof(uint)
                     ? 0
@@ -244,8 +244,9 @@ internal sealed class PartitionDirectory(EngineContext context)
                 return;
             }
 
-            // Detach the shared log before deleting the data. Otherwise, a commit or a checkpoint that
-            // read the deleted data could change the shared log.
+            // Stop writing to the log in the shared database before deleting the local data.
+            // Otherwise, a commit or a checkpoint could read the emptied partition and write wrong
+            // data to that log.
             partition.Log?.Abandon();
             var batch = new RecordBatch();
             WriteName(batch.Delete(NameBytes(id)), id);

@@ -26,6 +26,8 @@ internal sealed record LogExtent(
     IReadOnlyList<ulong> Logs
 )
 {
-    /// <summary>Value for stores whose extent was not recorded, such as restored stores.</summary>
+    /// <summary>
+    /// Value for a store whose expected log length was not recorded, such as a restored store.
+    /// </summary>
     public static LogExtent Unknown { get; } = new(0, false, false, default, []);
 }

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Transport.Serving;
 
 /// <summary>
-/// Lock that ensures that the one-way messages of a node are processed one at a time, even while a
-/// new link replaces an old one.
+/// Ensures that the one-way messages from one other node are processed one at a time, even while a
+/// new connection from that node replaces an old one.
 /// </summary>
 [SuppressMessage(
     "Design",

@@ -333,8 +333,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
     }
 
     /// <summary>
-    /// Creates several instances at the same time and frees them, so that their slots in the pool
-    /// keep the module's memory pages.
+    /// Creates several instances at the same time and frees them. Wasmtime's pooling allocator keeps
+    /// their memory pages, so that later instances start faster.
     /// </summary>
     private void Warm(int count)
     {

@@ -148,8 +148,8 @@ internal sealed class ClusterEntry(
 
         foreach (var entry in entries)
         {
-            // Records that the coordinator created from the cluster file have no store id. Replace
-            // them if the id is now known.
+            // A node record has no store id if the coordinator created it from the cluster file.
+            // Replace such a record if the store id is now known.
             var isThere = stores.TryGetValue(entry.Node, out var known);
             if (!isThere || (known == 0 && entry.Store != 0))
             {

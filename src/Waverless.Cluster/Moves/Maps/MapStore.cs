@@ -57,9 +57,9 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the placement map, provided that the stored map still has the revision
-    /// <paramref name="number"/>, no node in <paramref name="greetings"/> has registered again, and
-    /// the record of <paramref name="target"/> (the node that receives shards) is unchanged.
+    /// Replaces the placement map if three conditions hold. The stored map still has the revision
+    /// <paramref name="number"/>. No node in <paramref name="greetings"/> has registered again. The
+    /// record of <paramref name="target"/>, the node that receives shards, is unchanged.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<CommitStatus> ReplaceMapAsync(

@@ -22,15 +22,15 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     public bool ValueAtEvent { get; init; }
 
     /// <summary>
-    /// Key patterns that another app shares with the function's app, if the trigger refers to that
-    /// app's keys. Uninitialized if the trigger refers to the keys of the function's own app, which are
-    /// all allowed.
+    /// For a trigger on another app's keys, the key patterns that the other app shares with the
+    /// function's app. Uninitialized for a trigger on the keys of the function's own app, because
+    /// these keys need not be shared.
     /// </summary>
     public ImmutableArray<AppShare> Shares { get; init; }
 
     /// <summary>
-    /// Triggers of the same function that take precedence over this one for keys that match both.
-    /// They ensure that one change starts a function only once.
+    /// Other triggers of the same function that take precedence. This trigger ignores the keys that
+    /// one of them matches, so that one change starts the function only once.
     /// </summary>
     public ImmutableArray<TriggerTarget> Rivals { get; init; } = [];
 

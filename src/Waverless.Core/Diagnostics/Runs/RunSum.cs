@@ -82,8 +82,8 @@ internal sealed class RunSum
     public RunCounts ToCounts() => new(Invocations, Failures, ColdStarts, Times());
 
     /// <summary>
-    /// Encodes the histogram as pairs of LEB128 numbers: distance from the previous bucket, and
-    /// count.
+    /// Encodes the histogram as two LEB128 numbers for each non-empty bucket: the difference between
+    /// its index and that of the previous non-empty bucket, and its count.
     /// </summary>
     private byte[] Times()
     {

@@ -6,9 +6,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains the queued events of a node. Adds each committed event to the lane of its function, and
-/// adds the completions of finished events to later commits. The record of an event stays in the
-/// store until the event completes or becomes a dead letter.
+/// Contains the queued events of a node. Adds each committed event to the queue (lane) of its
+/// function. The record of an event stays in the store until the event completes or becomes a dead
+/// letter. A later commit deletes the records of completed events.
 /// </summary>
 internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     : ICommitListener,
@@ -104,7 +104,8 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     }
 
     /// <summary>
-    /// Commits the event completions that are not stored yet. Called after the last event has ended.
+    /// Deletes the remaining records of completed events from the store. Called after the last event
+    /// has ended.
     /// </summary>
     public async Task FlushAsync()
     {
@@ -230,9 +231,9 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     }
 
     /// <summary>
-    /// Removes an event from its cascade, because the target partition did not store the event.
-    /// There are two possible reasons. The target has already accepted this event from an earlier
-    /// process, or it has accepted another event with the same idempotency key.
+    /// Reports that a partition skipped an incoming event as a duplicate, so that no caller keeps
+    /// waiting for that event. The partition had already accepted the same event before a restart, or
+    /// another event with the same idempotency key.
     /// </summary>
     private void Dropped(in CommitOperation operation)
     {

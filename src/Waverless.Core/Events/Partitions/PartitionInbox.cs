@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains the events of one partition in memory: a lane for each function, and the completed
-/// events whose records are not deleted yet.
+/// Contains the events of one partition in memory: a queue (lane) for each function, and the
+/// completed events whose records are not deleted yet.
 /// </summary>
 internal sealed class PartitionInbox : IDisposable
 {
@@ -89,8 +89,8 @@ internal sealed class PartitionInbox : IDisposable
         {
             lock (_countLock)
             {
-                // A lane may already have read an event of this commit from disk and counted it in
-                // the backlog.
+                // An event of this commit may already have been loaded from disk and counted in the
+                // backlog. Do not count that event twice.
                 Volatile.Write(ref _firstLiveRevision, Math.Max(revision, _lastRecovered + 1));
             }
         }
@@ -113,8 +113,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Adds an event to the backlog count when a lane loads the event into memory. Does nothing if
-    /// the event was already counted when it was committed.
+    /// Adds an event that was loaded from the store to the backlog count. Does nothing if the event
+    /// was already counted when it was committed.
     /// </summary>
     public void Recovered(PendingEvent pending)
     {
@@ -182,9 +182,9 @@ internal sealed class PartitionInbox : IDisposable
         {
             try
             {
-                // Another commit may already have taken the completions. The loop must still check
-                // Completions.Count again, because completions that are added during this flush do
-                // not start another flush.
+                // The buffer may be empty, because another commit can take the completed events
+                // first. Continue the loop in that case too: events that complete during this flush
+                // do not start another flush.
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {
@@ -240,7 +240,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Commits all waiting completions, and waits for a flush that is already running.
+    /// Deletes the records of all completed events from the store. If another flush is already
+    /// running, waits for that flush to end.
     /// </summary>
     public async ValueTask FlushAllAsync()
     {
@@ -263,8 +264,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Lets a flush of completions finish in the background, because later events need not wait for
-    /// the flush.
+    /// Lets the deletion of completed events finish in the background, because later events need not
+    /// wait for it.
     /// </summary>
     private void Continue(ValueTask flushing)
     {
@@ -294,8 +295,8 @@ internal sealed class PartitionInbox : IDisposable
             return;
         }
 
-        // Another commit may have taken the completions that started the timer. If the pending
-        // completions are newer, wait until their own delay has passed.
+        // The completed events for which the timer was started may already be part of another commit.
+        // If the buffer now contains newer events, wait for the rest of their delay.
         var rest = _parts.CompletionDelay - Completions.Age;
         if (rest > TimeSpan.Zero)
         {
@@ -308,8 +309,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Retries the commit of the pending completions after a pause. At most one retry is scheduled
-    /// at a time.
+    /// Schedules another attempt to delete the records of completed events. At most one attempt is
+    /// scheduled at a time.
     /// </summary>
     private void FlushLater()
     {

@@ -120,8 +120,8 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     }
 
     /// <summary>
-    /// Returns whether the web server has not created a span for the HTTP request. The invocation's
-    /// span is then the first one on this node.
+    /// Returns whether an invocation comes from an HTTP request for which the web server has created
+    /// no span. The invocation's span is then the first one on this node.
     /// </summary>
     private static bool IsFirstOfServer(InvocationRequest request) =>
         request.Trigger == TriggerKind.Http
@@ -133,6 +133,10 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             partitionKey is null ? 0 : function.App.Partitions.PartitionOfValue(partitionKey)
         );
 
+    /// <summary>
+    /// Returns the deadline of a call. The shorter of the function's timeout and the request's
+    /// timeout applies.
+    /// </summary>
     /// <param name="function">Function that is called.</param>
     /// <param name="request">The call.</param>
     /// <param name="now">Timestamp at which the call arrived.</param>

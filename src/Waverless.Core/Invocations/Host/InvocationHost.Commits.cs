@@ -230,7 +230,7 @@ internal sealed partial class InvocationHost
 
     /// <summary>
     /// Returns whether a batch written outside a transaction can affect a partition other than the
-    /// event's partition.
+    /// one in which the function runs.
     /// </summary>
     private static bool MayLeaveHome(DeployedFunction function, KvBatch batch, bool reachesOther) =>
         reachesOther || batch.Messages is { Count: > 0 } || function.App.Manifest.Partitions > 1;

@@ -11,8 +11,8 @@ namespace Waverless.Kv;
 /// <summary>
 /// Processes all commits of functions and host code. Checks the sizes of keys and values, the
 /// partition of the keys, and the app's backlog of events. Then adds events for the functions that
-/// the written keys trigger, and commits data, events and completions together. The caller must
-/// check the function's permissions first.
+/// the written keys trigger. The same commit can also delete the records of completed events. The
+/// caller must check the function's permissions first.
 /// </summary>
 internal sealed class CommitPipeline(
     IStorageEngine engine,
@@ -69,8 +69,8 @@ internal sealed class CommitPipeline(
 
     /// <summary>
     /// Commits conditions and mutations together with the events that they trigger. The commit also
-    /// stores the buffered completions of earlier events, unless it is likely to fail or is already
-    /// large.
+    /// deletes the records of events that have completed earlier, unless the commit is likely to fail
+    /// or is already large.
     /// </summary>
     /// <param name="app">App that the keys belong to.</param>
     /// <param name="home">
@@ -172,8 +172,8 @@ internal sealed class CommitPipeline(
         commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
         var forwarded = ForwardedBlobs.Note(partition, commit, blobs.Owners, blobs.Leases);
 
-        // Do not add completions to a commit with a command id. The commit may be a retry, for which
-        // the engine returns the earlier result and writes nothing.
+        // Do not use a commit with a command id to delete the records of completed events. Such a
+        // commit may be a retry, for which the engine returns the earlier result and writes nothing.
         var finished =
             commit.ConditionCount == 0 && !commit.CommandId.IsPresent
                 ? completions.TakeInto(commit, partition)
@@ -251,8 +251,8 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Returns whether completions can be added to the commit. The commit must not have conditions
-    /// that are likely to fail, and the completions must not make it exceed the size limits.
+    /// Returns whether a commit can also delete the records of completed events. The commit must not
+    /// have conditions that are likely to fail, and may use at most half of each size limit.
     /// </summary>
     private bool HasRoomToSpare(Commit commit, in CommitOrigin origin) =>
         (commit.ConditionCount == 0 || origin.IsTransaction)
@@ -438,9 +438,9 @@ internal sealed class CommitPipeline(
 
     /// <summary>
     /// Returns a failed result if a delayed message goes to another partition that has reached its
-    /// limit of delayed messages. Otherwise, returns null. A commit checks this limit only for its
-    /// own partition. Concurrent commits can exceed the limit, but the receiving partition also
-    /// enforces a higher, hard limit.
+    /// limit of delayed messages. Otherwise, returns null. This check is needed because the store
+    /// checks only the commit's own partition. Concurrent commits can exceed the limit, but the
+    /// receiving partition also enforces a higher, hard limit.
     /// </summary>
     private CommitResult? RefusalOfDelayed(
         CatalogSnapshot snapshot,

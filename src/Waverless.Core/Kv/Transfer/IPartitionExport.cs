@@ -7,7 +7,10 @@ namespace Waverless.Kv.Transfer;
 /// </summary>
 internal interface IPartitionExport : IDisposable
 {
-    /// <summary>Incarnation of the partition's revisions.</summary>
+    /// <summary>
+    /// The <see cref="Revision.Incarnation"/> of the partition's revisions: a number that identifies
+    /// the history of the data and changes when a backup is restored.
+    /// </summary>
     uint Incarnation { get; }
 
     /// <summary>Revision number of the latest commit.</summary>
@@ -23,7 +26,8 @@ internal interface IPartitionExport : IDisposable
     int TouchedCount { get; }
 
     /// <summary>
-    /// Reads the next records of the initial state. Returns false if all were read.
+    /// Reads the next of the records that existed at the start of the export. Returns false if all
+    /// were read.
     /// </summary>
     /// <param name="into">The list that receives at least one record.</param>
     /// <param name="bytesMax">The approximate maximum size of the records in bytes.</param>

@@ -6,9 +6,9 @@ using Waverless.Scheduling.Characters;
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
-/// Keeps apps warm according to their demand, and warms apps that a call chain will reach.
-/// <see cref="Look"/> must not run twice at the same time. Instances are started in the background
-/// on the node's scheduler.
+/// Keeps apps warm according to their demand, and warms apps that running functions are likely to
+/// trigger. <see cref="Look"/> must not run twice at the same time. Instances are started in the
+/// background on the node's scheduler.
 /// </summary>
 internal sealed class WarmKeeper(
     AppCatalog catalog,
@@ -75,7 +75,9 @@ internal sealed class WarmKeeper(
         HasWork = Planned.Apps > 0;
     }
 
-    /// <summary>Warms an app that a call chain will reach, and keeps it warm for a while.</summary>
+    /// <summary>
+    /// Warms an app that a running function is likely to trigger, and keeps the app warm for a while.
+    /// </summary>
     public void Expect(DeployedApp app)
     {
         _demands.GetOrCreateValue(app).Expect();
@@ -151,8 +153,8 @@ internal sealed class WarmKeeper(
     }
 
     /// <summary>
-    /// Runs work in the background, and then releases the reference to the app version that the
-    /// caller has acquired.
+    /// Runs work in the background. The caller must hold a reference to <paramref name="app"/>. This
+    /// method releases the reference when the work has ended.
     /// </summary>
     private void Start(DeployedApp app, Func<ValueTask> work) =>
         _ = Task

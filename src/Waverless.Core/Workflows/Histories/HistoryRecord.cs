@@ -19,6 +19,7 @@ internal sealed class HistoryRecord
     private readonly ArrayBufferWriter<byte> _bytes;
     private string? _cause;
 
+    /// <summary>Creates a record without items.</summary>
     /// <param name="isWaiting">Whether the items are inputs that the workflow has not received yet.</param>
     public HistoryRecord(bool isWaiting)
         : this(new ArrayBufferWriter<byte>(256)) =>
