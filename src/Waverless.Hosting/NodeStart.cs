@@ -70,7 +70,8 @@ internal sealed class NodeStart(
         }
         catch (Exception failure)
         {
-            // Called first, so that callers that are waiting for the node receive the reason.
+            // Report the failure before stopping the node, so that callers that are waiting for the
+            // node receive this exception.
             node.Readiness.Fail(failure);
 
             // The host does not stop services that failed to start, so the store must be closed

@@ -190,9 +190,9 @@ public sealed class WaverlessOptions
     public int? JoinPort { get; set; }
 
     /// <summary>
-    /// Whether the node starts serving requests although its data folder lacks data that the
-    /// cluster expects, because the folder is empty, an old copy, or from another cluster. The
-    /// missing data is then lost permanently. Set the option for one start and remove it afterwards
+    /// Whether the node serves requests even if its data folder lacks data that the cluster expects.
+    /// This happens if the folder is empty, is an old copy, or belongs to another cluster. If true,
+    /// the missing data is lost permanently. Set the option for one start and remove it afterwards
     /// (see docs/cluster.md).
     /// </summary>
     /// <value>Default: false. The node then serves none of its data and reports the reason.</value>

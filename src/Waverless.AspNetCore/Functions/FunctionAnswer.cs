@@ -44,8 +44,8 @@ internal static class FunctionAnswer
             contentType = context.Response.ContentType;
         }
 
-        // An error response is sent unchanged. The response to ?wait=cascade has status 200 or 202,
-        // which would hide the error.
+        // Send an error response unchanged, even if the request has ?wait=cascade. A cascade response
+        // always has status 200 or 202, which would hide the error.
         var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest;
         return result.Cascade is { } cascade && !isRefused
                 ? CascadeAnswer.WriteAsync(context, body, contentType, cascade)

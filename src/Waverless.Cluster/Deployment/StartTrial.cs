@@ -3,16 +3,16 @@ using Waverless.Apps;
 namespace Waverless.Cluster.Deployment;
 
 /// <summary>
-/// The trial start of a new version on the node that deploys it. The version is activated only
-/// after it has started there.
+/// State of a trial start. The node that deploys a new version of an app first starts the version
+/// itself. The version is activated only if this start succeeds.
 /// </summary>
 internal sealed class StartTrial
 {
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has reported the result of this trial. A report for an earlier deployment of
-    /// the same version does not count, because that deployment may not have started the version.
+    /// Whether this node has reported the result of the trial start. Reports from earlier deployments
+    /// of the same version do not count, because those deployments may have skipped the trial start.
     /// </summary>
     public bool IsOver
     {

@@ -51,7 +51,8 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                // The other node has received the whole response.
+                // Not an error. The node that sent the request closes its stream once it has the
+                // whole response, which cancels ReceiveAsync.
             }
             catch (IOException e)
             {
@@ -68,8 +69,9 @@ internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
     }
 
     /// <summary>
-    /// Forwards the HTTP request to the app's process. The node that sent the request ends the stream
-    /// when it has received the response.
+    /// Copies the HTTP request from the requesting node to the app's process. Returns when the
+    /// requesting node closes its stream after receiving the response, or when the copy fails or is
+    /// cancelled.
     /// </summary>
     private async Task SendAsync(Stream process, CancellationTokenSource ending)
     {

@@ -142,8 +142,9 @@ internal sealed class ShardRelease(LeaseParts parts)
             parts.Owners.Close(shard);
         }
 
-        // Fencing makes a shard reject further commits. The metadata shard cannot be fenced, but this
-        // node's commits to it fail as soon as the database records the new owner.
+        // Remove the shards' events and deadlines from memory, then fence the shards so that they
+        // reject commits. The metadata shard cannot be fenced. This node's commits to that shard fail
+        // as soon as the database records the new owner.
         Drop(partitions);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {
@@ -165,8 +166,9 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>
-    /// Returns whether a shard can be released now. A shard that is not loaded yet must wait,
-    /// because its locks cannot be revoked. If the node is leaving, every shard can be released.
+    /// Returns whether a shard can be given to another node now. If this node is leaving, the result
+    /// is always true. Otherwise, the shard must be loaded first, because the locks on its keys
+    /// cannot be revoked before that.
     /// </summary>
     private bool MayRelease(int shard) => IsLeaving || !parts.Owners.IsClosed(shard);
 

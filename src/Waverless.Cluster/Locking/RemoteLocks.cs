@@ -49,8 +49,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
             }
             catch (OperationCanceledException)
             {
-                // The release is not awaited. If the release message is lost, the key's owner still
-                // drops the waiting lock request, because this node no longer repeats the request.
+                // Withdraw the lock request without waiting for a reply. A lost message does no harm,
+                // because the node that owns the key drops lock requests that are no longer repeated.
                 _ = ReleaseAsync(holder, recordIsGone: false).AsTask();
                 throw;
             }
@@ -103,7 +103,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
             mayRepeat: true
         );
 
-        // The partition has moved to this node, but locks do not move with a partition.
+        // If the key's partition has moved to this node, the lock is lost, because locks do not move
+        // with their partition.
         return answer.IsHere ? false
             : answer.Reply is { } reply ? IsHeld(reply)
             : null;

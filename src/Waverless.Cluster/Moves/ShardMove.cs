@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // The shards' events may already be paused. Close the shards if they are still open, so that
-        // ShardKeeper reopens them and resumes their events.
+        // The move may have paused the shards' events without closing the shards. ShardKeeper resumes
+        // the events only when it reopens a closed shard, so the shards must be closed here.
         Close();
     }
 
@@ -125,8 +125,8 @@ internal sealed class ShardMove(
 
         parts.Passed(MoveStep.Fenced);
 
-        // Commits that completed while the shards were being closed may have added events and
-        // deadlines to memory. Drop those too.
+        // Remove the shards' events and deadlines from memory again, because commits may have added
+        // some while the shards were being closed.
         Drop();
     }
 
@@ -243,8 +243,9 @@ internal sealed class ShardMove(
     }
 
     /// <summary>
-    /// Changes the placement map in the cluster's metadata. If the outcome of an attempt is unknown,
-    /// the metadata is read until the outcome is clear. The shards stay closed until then.
+    /// Assigns the shards to the target node in the placement map in the cluster's metadata. If the
+    /// outcome of a write is unknown, reads the map again until the outcome is clear. The shards
+    /// reject commits during this time.
     /// </summary>
     /// <exception cref="MoveFailedException">The map was not changed, and will not be.</exception>
     private async Task ChangeMapAsync(ulong theirs)
@@ -270,9 +271,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // The order of these two reads matters. Once the target node has begun to leave the cluster,
-        // no pending write of this move can change the placement map. A map that is read after the
-        // target's state therefore shows whether the move took effect.
+        // Read the target node's state first and the placement map second. If the target has begun to
+        // leave the cluster, pending writes of this move can no longer change the map. The second
+        // read then shows the final outcome of the move.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -306,9 +307,9 @@ internal sealed class ShardMove(
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The source or target node has rewritten its registration in the cluster's metadata.
-                // Every write of the placement map by this move requires the old registration, so the
-                // move can no longer succeed.
+                // The source or target node has registered with the cluster again since the move
+                // began. The move can change the placement map only while both registrations are
+                // unchanged, so it can no longer succeed.
                 throw new MoveFailedException(
                     $"node {greeting.Node} registered again during the move"
                 );

@@ -97,7 +97,8 @@ internal sealed class PlacementMap
         new(epoch, Homes, history, Since) { Coordinator = Coordinator };
 
     /// <summary>
-    /// Returns whether both maps have the same <see cref="History"/>. An unknown id (0) matches any id.
+    /// Returns whether both maps have the same <see cref="History"/>. Also returns true if the
+    /// <see cref="History"/> of either map is 0 (unknown).
     /// </summary>
     public bool IsOfHistory(PlacementMap other) =>
         History == other.History || History == 0 || other.History == 0;

@@ -14,7 +14,10 @@ public sealed class WarmApps
     /// </summary>
     public const int AppsMax = 256;
 
-    /// <summary>The upper half of a hash identifies an app. Nodes report only this half.</summary>
+    /// <summary>
+    /// Mask for the upper 32 bits of the hash of an app's name. Nodes report only these bits to
+    /// identify an app.
+    /// </summary>
     private const ulong HashBits = 0xFFFF_FFFF_0000_0000;
 
     private readonly ulong[] _hashes;

@@ -33,8 +33,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     /// <summary>
-    /// Returns the key for a new job id. The key is unpredictable, because the id is sufficient to read the
-    /// job's status over HTTP.
+    /// Returns the unique part of a new job id. The value is unpredictable, because any client that
+    /// knows a job's id can read the job's status over HTTP.
     /// </summary>
     public string NewKey()
     {
@@ -60,7 +60,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             tag,
             Describe(home, function, record, tag) with
             {
-                // A message that exceeds the maximum cascade depth becomes a dead letter immediately.
+                // A new job already has an error if its message exceeds the maximum cascade depth.
+                // The message then becomes a dead letter without running.
                 State = record.LastError is null ? JobState.Waiting : JobState.Failed,
                 DueAt = dueMs == 0 ? null : Time(dueMs),
             }

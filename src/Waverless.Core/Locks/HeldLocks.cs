@@ -112,7 +112,8 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         IsEmpty ? null : Array.Find(Holders(), static holder => holder.IsLost);
 
     /// <summary>
-    /// Makes an invocation's last commit also delete its lock records in the given partition.
+    /// Adds operations to the invocation's last commit that delete the records of the locks held in
+    /// the given partition.
     /// </summary>
     public void AppendReleases(Commit commit, PartitionId partition)
     {
@@ -167,9 +168,9 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     }
 
     /// <summary>
-    /// Takes back a lock that the function has unlocked but that is still held until the commit.
-    /// Returns null if there is no such lock. If the lock's mode is too weak, releases the lock and
-    /// returns null.
+    /// Reacquires a lock whose release is deferred until the function's commit. Returns null if there
+    /// is no such lock. If the lock is a read lock and a write lock is requested, releases the read
+    /// lock and returns null.
     /// </summary>
     private LockHolder? TakeBack(LockName name, LockMode mode)
     {

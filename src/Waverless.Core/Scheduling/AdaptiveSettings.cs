@@ -31,8 +31,8 @@ internal sealed record AdaptiveSettings
     public float ColdStartMsUnknown { get; init; } = 50;
 
     /// <summary>
-    /// Share of a node's capacity, from 0 to 1, that the node is assumed to use for the calls that it
-    /// receives from all nodes together.
+    /// Share of a node's capacity, from 0 to 1, that is assumed to be used for calls. The share is
+    /// divided equally among the nodes that can send calls.
     /// </summary>
     public float Utilization { get; init; } = 0.8f;
 
@@ -43,9 +43,9 @@ internal sealed record AdaptiveSettings
     public float HomeUtilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Multiplier for the queue time on this node if this node owns the invocation's partition. A
-    /// queue on the owner counts more, because it also delays invocations that would be more
-    /// expensive to run on another node.
+    /// Multiplier for the queue time on this node, applied if this node owns the invocation's
+    /// partition. A queue on the owner has more weight, because it also delays other invocations that
+    /// would be expensive to run elsewhere.
     /// </summary>
     public float OwnWaitFactor { get; init; } = 8;
 
@@ -62,9 +62,9 @@ internal sealed record AdaptiveSettings
     public float ColdFactor { get; init; } = 4;
 
     /// <summary>
-    /// Controls how strongly the scheduler prefers the same nodes for an app. Each app has an order of
-    /// preferred nodes, and nodes later in that order get a higher cost penalty. This value is the
-    /// average penalty, as a multiple of the app's cold start time.
+    /// Controls how strongly the scheduler keeps an app on the same nodes. The scheduler ranks the
+    /// nodes for each app and adds a penalty to the cost of lower-ranked nodes. The average penalty
+    /// is this value multiplied by the app's cold start time.
     /// </summary>
     public float OrderFactor { get; init; } = 0.8f;
 

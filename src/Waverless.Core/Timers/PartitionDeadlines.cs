@@ -30,8 +30,9 @@ internal sealed class PartitionDeadlines : IDisposable
     // The deadline for which the timer is set.
     private long _armedMs = long.MaxValue;
 
-    // There are no deadlines before this time, except deadlines that were committed since the last
-    // sweep.
+    // _fromMs is the time from which the next sweep reads deadlines. _heardMs is the earliest
+    // deadline committed since the last sweep began. If _heardMs is earlier, the next sweep starts
+    // there instead.
     private long _fromMs;
     private long _heardMs = long.MaxValue;
 
@@ -185,8 +186,9 @@ internal sealed class PartitionDeadlines : IDisposable
 
                 if (_driver.Parts.NowMs < nowMs)
                 {
-                    // The clock was set back during the sweep, so the store may have skipped deadlines that
-                    // were due before the change. Sweep again when the clock is back at nowMs.
+                    // The clock was set back during the sweep, so the store may have treated the due
+                    // deadlines as not yet due. Sweep again when the clock reaches its earlier value
+                    // (nowMs).
                     return nowMs;
                 }
 

@@ -112,8 +112,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         if (!parts.IsServed(home))
         {
-            // The setup is retried later. Waiting here would prevent the node from starting while the
-            // cluster's metadata is unavailable.
+            // The app's partition is not available yet, so the timers are set up later. Waiting for
+            // the partition would block the node's start while the cluster's metadata is unavailable.
             return false;
         }
 

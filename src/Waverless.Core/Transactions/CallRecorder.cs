@@ -46,8 +46,8 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
             }
         }
 
-        // Release the partition's exclusive turn first. The turn blocks the commits of other atomic
-        // functions, which may include the called function.
+        // Give up the exclusive right to commit to the partition before the call. The called function
+        // may be atomic too, and could otherwise not commit.
         turn?.Dispose();
         var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
         var result = await runner.Invoker.CallAsync(

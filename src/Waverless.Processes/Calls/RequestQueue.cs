@@ -21,8 +21,9 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private bool _isClosed;
 
     /// <summary>
-    /// Maps a protocol status back to an invocation status. Returns the status of the last rejected
-    /// request that was answered with the given protocol status. Null if there was no such request.
+    /// Finds the most recent rejected request whose reply had the protocol status
+    /// <paramref name="status"/>, and returns the original <see cref="InvocationStatus"/> of that
+    /// rejection. Null if there is no such request.
     /// </summary>
     public InvocationStatus? RefusalLike(Status status)
     {
@@ -49,7 +50,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
                 connection.Answer(frame, Refusal(Status.Cancelled, "The call has ended."));
                 break;
             default:
-                // The request is executed after the one before it.
+                // Another request is running. ServeAsync executes the new request later.
                 break;
         }
     }
@@ -112,8 +113,8 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     {
         if (first.Frame.BodyCase is not (Frame.BodyOneofCase.Get or Frame.BodyOneofCase.Log))
         {
-            // The current thread reads the frames of all calls. Requests that may take more than a
-            // few microseconds therefore continue on another thread.
+            // The current thread reads the connection for all calls to the process and must not be
+            // delayed. Requests that may take more than a few microseconds run on another thread.
             await Task.Yield();
         }
 

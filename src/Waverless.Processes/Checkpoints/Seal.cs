@@ -4,9 +4,9 @@ using System.Security.Cryptography;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Records the files of a complete folder, so that missing or changed files are detected before the
-/// folder is used. CRIU may wait forever for missing data, and a JVM crashes when it accesses such
-/// data.
+/// Records the files of a finished folder, so that missing or changed files are detected before the
+/// folder is used. If data is missing from a checkpoint, CRIU may wait forever, or the restored JVM
+/// may crash.
 /// </summary>
 internal static class Seal
 {

@@ -26,7 +26,7 @@ internal sealed class ExchangeRun : IDisposable
         _gone = caller.UnsafeRegister(static self => ((ExchangeRun)self!)._ending.Cancel(), this);
     }
 
-    /// <summary>Cancelled when the response is late or the client has disconnected.</summary>
+    /// <summary>Cancelled when the response times out or the client disconnects.</summary>
     public CancellationToken Ending => _ending.Token;
 
     /// <summary>Forwards the request to the process.</summary>

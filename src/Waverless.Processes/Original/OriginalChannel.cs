@@ -159,9 +159,9 @@ internal sealed class OriginalChannel(
     }
 
     /// <summary>
-    /// Ends the call if a request of the function was rejected. The original Java library treats any
-    /// answer to a write as success, so a rejected write gets no answer. Other rejected requests get
-    /// an empty answer, which makes the library throw.
+    /// Handles the rejection of a function's request by ending the function's call. A rejected write
+    /// is not answered, because the original Java library treats any answer to a write as success.
+    /// Other rejected requests get an empty answer, which makes the library throw.
     /// </summary>
     private void Refuse(Frame frame)
     {
@@ -169,8 +169,9 @@ internal sealed class OriginalChannel(
         _kv.Forget(frame.Id);
         if (asked is null || asked.LastId != frame.Id)
         {
-            // A rejected read does not fail a delete request, because a function may be allowed to
-            // delete a key but not to read it. The reply to the request then lacks the old values.
+            // A delete request first reads the old values. If such a read is rejected, the deletion
+            // continues, because a function may be allowed to delete a key but not to read it. The
+            // reply then lacks the old values.
             return;
         }
 

@@ -39,8 +39,8 @@ internal static class DatabaseFailure
     private static TransactionFailure? Of(PostgresException error) =>
         error.SqlState switch
         {
-            // Not a database failure: the function's deadline or its own statement timeout has
-            // expired.
+            // Not a database failure. The statement was cancelled because the function's deadline
+            // passed or a statement timeout that the function set has expired.
             PostgresErrorCodes.QueryCanceled => null,
             PostgresErrorCodes.SerializationFailure
             or PostgresErrorCodes.DeadlockDetected

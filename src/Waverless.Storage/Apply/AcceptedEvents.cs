@@ -13,8 +13,8 @@ namespace Waverless.Storage.Apply;
 internal sealed class AcceptedEvents
 {
     /// <summary>
-    /// Minimum number of recent events recorded per source. Events may arrive out of order by at
-    /// most this number.
+    /// Minimum number of recent events that are recorded for each source partition. An event may be
+    /// overtaken by at most this many later events.
     /// </summary>
     public const int KeptPerSource = 1024;
 
@@ -83,8 +83,9 @@ internal sealed class AcceptedEvents
     }
 
     /// <summary>
-    /// Deletes the older half of the records for one source partition. All events up to the newest
-    /// deleted record then count as accepted.
+    /// Deletes the older half of the records of events accepted from one source partition. The
+    /// position of the newest deleted record is stored instead. Events at or before that position are
+    /// treated as already accepted.
     /// </summary>
     private static void Prune(
         RecordBatch batch,

@@ -24,7 +24,8 @@ internal sealed class CommitApplier
     private readonly OldValues _old;
     private readonly ChangeRecord _changes = new();
 
-    // Keys of the deduplication records written by the current commit, for events stored only once.
+    // Keys of the deduplication records that the current commit has written. Used to detect duplicate
+    // events within the commit.
     private readonly HashSet<byte[]> _once = new(SpanKeyComparer.Instance);
 
     /// <summary>Creates an applier that writes to the given batch.</summary>
@@ -97,9 +98,9 @@ internal sealed class CommitApplier
 
         if (_batch.Count == records && IsErasure(commit))
         {
-            // The commit only erases past values of a key, and the change log contains none. Do not
-            // assign a revision: each revision adds a change log record, which would push out an
-            // older record.
+            // The commit only erases past values of a key, and there was nothing to erase. Do not
+            // assign a revision, because a revision adds a record to the change log and pushes out an
+            // older one.
             return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
         }
 
@@ -246,8 +247,8 @@ internal sealed class CommitApplier
     {
         if (deadlineMs != 0)
         {
-            // Add the deadline entry before the value. The span that this method returns is valid
-            // only until the next record is added to the batch.
+            // Add the entry to the deadline list before adding the value, because the span that this
+            // method returns becomes invalid when another record is added to the batch.
             var listed = _batch.Put(
                 PartitionKeys.DeadlineBytes(name),
                 sizeof(ulong),
@@ -283,9 +284,10 @@ internal sealed class CommitApplier
     }
 
     /// <summary>
-    /// Deletes an expired key and removes its entry from the deadline list. The key is kept if it was
-    /// overwritten after the operation's revision. The entry is kept if the newer value has the same
-    /// deadline. An operation with revision 0 only removes the entry, and does so unconditionally.
+    /// Deletes an expired key and removes the key's entry from the deadline list. If the key now has
+    /// a different revision than <paramref name="o"/> specifies, the key is kept. Its entry is then
+    /// kept too if the deadline is unchanged. If <paramref name="o"/> specifies revision 0, the entry
+    /// is always removed and the key is always kept.
     /// </summary>
     private void Expire(in CommitOperation o)
     {
@@ -442,7 +444,7 @@ internal sealed class CommitApplier
                 PastValues.Remove(_keyspace, _keys, _batch, o);
                 break;
             default:
-                // Conditions were checked before the first record was written.
+                // The remaining operations are conditions, which were already checked.
                 break;
         }
     }

@@ -36,9 +36,10 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
     }
 
     /// <summary>
-    /// Adds deletions of old records to a batch if the change log exceeds its limit by at least an eighth.
-    /// Used for partitions with a shared log, where every write must go through the shared log. Returns
-    /// the newest revision that will be missing from the change log after the batch is written.
+    /// Trims the change log by adding deletions to <paramref name="batch"/>, if the change log
+    /// exceeds its limit by at least an eighth. Used for partitions that are stored in a shared
+    /// database and therefore cannot be trimmed by a separate local write. Returns the newest
+    /// revision that has been trimmed.
     /// </summary>
     public ulong TrimInto(RecordBatch batch, PartitionState state)
     {

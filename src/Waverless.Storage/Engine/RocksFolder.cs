@@ -94,7 +94,8 @@ internal static class RocksFolder
     /// </summary>
     private static RocksDatabase OpenChecked(string folder, RocksTuning tuning)
     {
-        // Take returns null if another engine has the folder open. Opening the database then throws.
+        // The claim is null if another engine has the folder open. In that case, RocksDatabase.Open
+        // throws below.
         var claim = FolderClaim.Take(folder);
         LogMark? mark = null;
         try

@@ -32,8 +32,8 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     private long _batchedBytes;
 
     /// <summary>
-    /// Keys that were changed by the imported log entries. The checkpoint does not contain these
-    /// changes yet.
+    /// Keys that were changed by the imported log entries. The partition's checkpoint in the shared
+    /// log does not contain these changes yet.
     /// </summary>
     public ChangedKeys Changed { get; } = new();
 

@@ -29,12 +29,12 @@ internal sealed class LogRepair(string folder)
             var saved = Save(damage.Scan.Files, now);
             var report = Report(damage, saved);
 
-            // The LogMark file is deleted last. Until then, the store cannot be opened, and an
-            // interrupted repair can be run again.
+            // The LogMark file must be deleted in the last step. While the file exists, the damaged
+            // store cannot be opened, and an interrupted repair can be run again.
             Cut(damage);
 
-            // The store's previous incarnation number may be lost. These numbers are timestamps in
-            // seconds, so the current time gives a higher number.
+            // The repaired store needs a higher incarnation number, but the previous number may be
+            // lost. Incarnation numbers are timestamps in seconds, so the current time is higher.
             RestoreStamp.Write(_store, StoreIdentity.NextIncarnation(now, previous: 0), now);
             File.Delete(Path.Combine(_store, LogMark.FileName));
             FolderSync.Flush(_store);

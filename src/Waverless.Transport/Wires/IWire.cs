@@ -14,7 +14,8 @@ internal interface IWire : IAsyncDisposable
     ValueTask<int> ListenAsync(Action<WireChannel> accept, CancellationToken ct);
 
     /// <summary>
-    /// Prepares a link to a node. Connections are accepted only if the node has the expected id.
+    /// Prepares a link to the node <paramref name="to"/>. Connecting fails if the node at that
+    /// address has a different id.
     /// </summary>
     /// <exception cref="WireException">The node cannot be reached or is not trusted.</exception>
     ValueTask<IWireLink> DialAsync(NodeAddress to, CancellationToken ct);

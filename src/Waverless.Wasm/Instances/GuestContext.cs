@@ -242,8 +242,8 @@ internal sealed unsafe class GuestContext : IDisposable
     }
 
     /// <summary>
-    /// Resets the state after the guest has called <c>proc_exit(0)</c>. Returns false if the guest
-    /// has ended in another way.
+    /// Clears the recorded failure if the guest ended by calling <c>proc_exit(0)</c>. Returns false
+    /// if the guest ended in another way.
     /// </summary>
     internal bool TryForgetExit()
     {

@@ -18,9 +18,9 @@ internal static class GuestVariables
     /// <summary>Returns the environment of a guest, as <c>NAME=VALUE</c>.</summary>
     internal static IReadOnlyList<string> Of(GuestContext guest)
     {
-        // Only WASI commands get the invocation's variables in their environment. Other modules read
-        // them through a host function, because their instances can be reused and C libraries read the
-        // environment only once.
+        // Only WASI commands get information about the invocation as environment variables. Other
+        // modules read it through a host function, because their instances can be reused and C
+        // libraries read the environment only once.
         var variables = guest.App.Abi == GuestAbi.Command ? All(guest.Call) : Own(guest.Call);
         return [.. variables.Select(variable => $"{variable.Name}={variable.Value}")];
     }
@@ -108,8 +108,8 @@ internal static class GuestVariables
 
         foreach (var (name, value) in request.Headers)
         {
-            // A client could otherwise set HTTP_PROXY with a 'Proxy' header, and programs use this
-            // variable to select the proxy for their own requests.
+            // Skip the 'Proxy' header. It would set HTTP_PROXY, which lets a client choose the proxy
+            // for the program's outgoing requests.
             if (!name.Equals("Proxy", StringComparison.OrdinalIgnoreCase))
             {
                 yield return ($"HTTP_{name.ToUpperInvariant().Replace('-', '_')}", Plain(value));

@@ -82,7 +82,8 @@ internal sealed class ShapedLink(NetworkLimits limits, TimeProvider time)
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // CopyAsync throws the exception after it has delivered the earlier chunks.
+            // Pass the exception to CopyAsync, which rethrows it after delivering the chunks that are
+            // already queued.
             chunks.Complete(e);
         }
     }

@@ -24,7 +24,7 @@ internal sealed class MemberClaims(
     /// </summary>
     public long Ignored { get; private set; }
 
-    /// <summary>Called for a node that is marked as down but may be running.</summary>
+    /// <summary>Callback that probes a member which is marked as down but may be running.</summary>
     public Action<TimeSpan, MemberEntry>? TryAgain { get; set; }
 
     /// <summary>Processes a claim.</summary>
@@ -75,7 +75,10 @@ internal sealed class MemberClaims(
         }
     }
 
-    /// <summary>Time at which the next suspicion ends.</summary>
+    /// <summary>
+    /// Earliest time at which a suspected member is due to be marked as down.
+    /// <see cref="TimeSpan.MaxValue"/> if no member is suspected.
+    /// </summary>
     public TimeSpan Due
     {
         get

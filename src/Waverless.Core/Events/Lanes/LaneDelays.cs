@@ -49,7 +49,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     }
 
     /// <summary>
-    /// Returns whether a message has become ready and is not completely processed yet.
+    /// Returns whether the delayed message at a position was passed to the lane and is not completely
+    /// processed yet.
     /// </summary>
     public bool HasTaken(EventPosition position)
     {
@@ -154,7 +155,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         (position.DueMs, position.Priority, position.Revision, position.Ordinal);
 
     /// <summary>
-    /// Returns whether a position comes after the point at which the next read from disk starts.
+    /// Returns whether a message's position comes after <c>_floor</c>, the position up to which
+    /// delayed messages have already been read from disk.
     /// </summary>
     private bool IsBehind(EventPosition position) => Order(position).CompareTo(Order(_floor)) > 0;
 
@@ -288,7 +290,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
 
         if (page is { IsLast: false, Events.Count: 0 })
         {
-            // All records of the page are unreadable.
+            // The page that was read from disk contains only unreadable records. Skip them, unless
+            // the last one is not due yet.
             reachedRest = page.Last.DueMs > _cutoffMs;
             _floor = reachedRest ? _floor : page.Last;
         }

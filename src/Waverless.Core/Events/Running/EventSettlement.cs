@@ -193,8 +193,8 @@ internal sealed partial class EventSettlement(
                 continue;
             }
 
-            // Return the rest of the group to the queue before handling this event's failure.
-            // Handling the failure can release the ordering key that the remaining events wait for.
+            // This event has failed. Return the later events of its group to the queue first, because
+            // handling the failure can release the ordering key that those events must wait for.
             lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
             var failure = InvocationResult.Fail(
                 InvocationStatus.Failed,

@@ -50,8 +50,8 @@ internal static class RecordedTarget
         call.Event is { } record ? IncomingRequest.Of(record) : null;
 
     /// <summary>
-    /// Returns whether the query string of a request needs no separate record, because the query string
-    /// is empty or is itself the payload.
+    /// Returns whether a request's query string is empty or is used as the payload. In both cases,
+    /// the history does not need to store the query string with the path.
     /// </summary>
     private static bool IsPayload(InvocationRequest? request) =>
         request?.HttpHead is { IsQueryOnly: false } head

@@ -12,9 +12,9 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Records that a guest thread waits for a concurrency slot of a called function. Returns false
-    /// if the wait would cause a deadlock. A deadlock occurs if all guest threads wait for slots
-    /// while a call that holds one of those slots waits for a thread.
+    /// Records that a guest thread starts to wait for a function that is at its concurrency limit.
+    /// Returns false if the wait would cause a deadlock: all guest threads would be waiting for
+    /// functions, and one of those functions needs a free thread to finish a call.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

@@ -17,8 +17,9 @@ internal struct HostTraffic
     /// <summary>Records the read of a value.</summary>
     /// <param name="bytes">Length of the value.</param>
     /// <param name="mayTravel">
-    /// Whether the value would be sent with the event if the function ran on another node. If true,
-    /// the read does not count as a round trip when it is the invocation's first access.
+    /// Whether a function on another node would receive this value together with its triggering
+    /// event. If true, and if this is the invocation's first access to the store,
+    /// <see cref="RoundTrips"/> is not incremented.
     /// </param>
     public void Read(int bytes, bool mayTravel)
     {

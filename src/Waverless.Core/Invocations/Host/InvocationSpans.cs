@@ -32,8 +32,8 @@ internal sealed class InvocationSpans(uint node) : IDisposable
         var hasParent = call.Trace.IsPresent;
         if (Activity.Current is not null && (call.Event is not null || !hasParent))
         {
-            // The current activity was inherited from the code that started the function's event
-            // processing, and must not become the parent of this run.
+            // Activity.Current was inherited from unrelated code, such as the code that started processing
+            // events. Clear it so that it does not become the parent of the new span.
             Activity.Current = null;
         }
 
@@ -98,9 +98,9 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     public void Dispose() => _source.Dispose();
 
     /// <summary>
-    /// Returns the parent context for the span of a run. If the parent is the current activity, the
-    /// result is that activity's own context, which is not marked as remote. Samplers then skip the
-    /// run if the activity is not sampled.
+    /// Returns the parent context for the span of a run. If <paramref name="trace"/> refers to
+    /// <see cref="Activity.Current"/>, returns the context of that activity. Samplers then see a
+    /// local parent instead of a remote one, and skip the span if the parent is not sampled.
     /// </summary>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around

@@ -17,7 +17,7 @@ internal readonly record struct ClockNote(long FirstMs, long LastMs, long NowMs)
 {
     private const int Bytes = 3 * sizeof(long);
 
-    /// <summary>Key under which the note is stored in the system area of the partition.</summary>
+    /// <summary>Key under which this record is stored in the system area of a partition.</summary>
     public static readonly byte[] Key = "clock-ahead"u8.ToArray();
 
     /// <summary>Time by which the clock was ahead, in milliseconds.</summary>

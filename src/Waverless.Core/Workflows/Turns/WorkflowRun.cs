@@ -35,8 +35,8 @@ internal sealed partial class WorkflowRun(
     private string? _undoing;
     private long _undoneFromBytes;
 
-    // _lastBegun is the number of the step that began last. _firstUndone is the value that _lastBegun
-    // had when the workflow added its first compensation.
+    // Step numbers from which Undone is computed. _lastBegun is the most recently started step.
+    // _firstUndone is the last step that started before the first compensation was added.
     private long _lastBegun;
     private long? _firstUndone;
 
@@ -44,8 +44,9 @@ internal sealed partial class WorkflowRun(
     public StepRange? Undone { get; private set; }
 
     /// <summary>
-    /// Lower bound for the timestamps of new steps, in Unix milliseconds. New steps normally get the
-    /// time of the last input, but that input can be days old when a failed workflow is retried.
+    /// Lower bound for the timestamps of new steps, in Unix milliseconds. Without this bound, a new
+    /// step would get the time of the workflow's last input, which can be days ago if a failed
+    /// workflow is retried.
     /// </summary>
     public long EarliestMs { get; set; }
 
