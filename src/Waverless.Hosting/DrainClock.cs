@@ -4,8 +4,9 @@ using Microsoft.Extensions.Options;
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Measures the drain timeout from the start of the host's shutdown, so that HTTP requests and the
-/// node's events share one timeout. The web server stops first and waits for its requests.
+/// Measures the drain timeout: the time that running work has to finish once the host begins to shut
+/// down. The web server waits for its requests first, and then the node waits for its events. Both
+/// waits share this one timeout.
 /// </summary>
 internal sealed class DrainClock : IDisposable
 {

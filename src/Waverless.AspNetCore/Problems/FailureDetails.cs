@@ -16,9 +16,9 @@ internal sealed class FailureDetails
     private readonly bool _areShownToAll;
     private readonly ApiKeys _keys;
 
-    // Separate from the throttle of the management API. Requests to functions may contain tokens
-    // for the host's own authentication. Such tokens must not block the caller's address in the
-    // management API.
+    // The management API has a separate throttle for wrong API keys. A request to a function may
+    // contain a token for the host's own authentication, which counts as a wrong key here. With a
+    // shared throttle, such requests would block the caller's IP address in the management API.
     private readonly FailedKeyThrottle _wrong;
     private readonly SignIn _signIn;
 

@@ -5,9 +5,9 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// Keeps the views of the nodes consistent. A node exchanges its whole view with a random member at
-/// intervals, when it joins, and when a member becomes reachable again. It also tries to reach
-/// members that are marked as down.
+/// Keeps the membership views (lists of members) of all nodes consistent. A node exchanges its whole
+/// view with other members at intervals, when it joins, and when a member becomes reachable again.
+/// The node also tries to reach members that are marked as down.
 /// </summary>
 internal sealed class Exchanges(
     MembershipOptions options,

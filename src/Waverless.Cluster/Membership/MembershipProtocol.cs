@@ -274,9 +274,9 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>
-    /// Raises this node's boot number, which identifies one start of the node, if a ping names a
-    /// higher one. The higher number belongs to an earlier process of this node. That process must
-    /// have ended, because the current process listens on the same address.
+    /// Raises this node's boot number if a ping expects a higher one. A boot number identifies one
+    /// start of a node, so the higher number belongs to an earlier process of this node. That process
+    /// must have ended, because the current process listens on the same address.
     /// </summary>
     private void OutbidIfOver(ulong boot)
     {

@@ -151,8 +151,9 @@ internal sealed class ClusterMoves
                 await Task.Delay(MoveLimits.SweepEvery, _parts.Time, _parts.Stopping);
                 if (_parts.Members.IsReplaced)
                 {
-                    // Another process has replaced this one. If this process registered again, the shard
-                    // moves of the new process would fail.
+                    // Another process now runs with this node's id. Stop here, because the cleanup
+                    // can renew the node's registration, and a renewal would make the shard moves of
+                    // the new process fail.
                     return;
                 }
 

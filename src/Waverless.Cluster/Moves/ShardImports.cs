@@ -70,8 +70,9 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                     }
                     else if (import.IsFinished)
                     {
-                        // Another move has already brought some of this import's shards to this
-                        // node. ShardKeeper deletes the partitions of the import's other shards.
+                        // This node now owns some of the import's shards, so remove the import but
+                        // keep its data. ShardKeeper later deletes the partitions that this node does
+                        // not own.
                         _imports.Remove(move);
                     }
                 }
@@ -138,9 +139,10 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (parts.PartitionsOf(shards).Count > 0)
             {
-                // This node still has partitions of these shards from an earlier move, which could
-                // still succeed. Make that move fail by renewing this node's registration in the
-                // cluster's metadata.
+                // An earlier move has left partitions of these shards on this node and could still
+                // succeed. A move fails if its target node renews its registration in the cluster's
+                // metadata. Renew the registration now, so that the earlier move cannot succeed after
+                // its partitions are deleted.
                 await parts.Follower.GreetAsync(ct);
                 if (shards.Any(IsOwn))
                 {

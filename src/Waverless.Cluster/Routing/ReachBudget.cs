@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Limits the total time that a call spends on attempts to reach a node. The call gets the full time
-/// again if the connection is lost after the call was sent.
+/// Limits the total time that a call spends on attempts to reach a node. The time limit restarts
+/// after a failed attempt in which the call was sent to a node.
 /// </summary>
 internal sealed class ReachBudget(TimeProvider time)
 {

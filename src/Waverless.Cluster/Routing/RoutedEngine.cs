@@ -348,8 +348,8 @@ internal sealed class RoutedEngine(
         CommitResult first = default
     )
     {
-        // The functions that a write triggers are determined by the app version of this node. The
-        // owner must have the same version.
+        // This node's version of the app determines which functions a write triggers. The node that
+        // owns the partition must therefore run the same version.
         var version = commit.MutationCount > 0 ? versionOf(p.App) : "";
         var doubt = first.Status == CommitStatus.Unknown ? first : default(CommitResult?);
         var began = gate.Time.GetTimestamp();
@@ -361,9 +361,8 @@ internal sealed class RoutedEngine(
                     ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.WhyClosed(p));
             }
 
-            // This commit completes events. If the partition has moved, its new owner runs these
-            // events again. Do not forward the commit, because the writes of both runs would then
-            // take effect.
+            // A commit that completes events is not forwarded after its partition has moved. The new
+            // owner runs those events again, so forwarding would apply their writes twice.
             if (commit.Ownership is { } ownership && (ownership.IsOver || !homes.IsLocal(p)))
             {
                 return doubt

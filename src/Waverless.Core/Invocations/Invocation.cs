@@ -102,7 +102,9 @@ public sealed class Invocation
     /// <summary>HTTP request that the app answers itself. Null if there is none.</summary>
     internal IHttpExchange? Exchange => Request?.Exchange;
 
-    /// <summary>Time by which the response to <see cref="Exchange"/> must begin.</summary>
+    /// <summary>
+    /// Time by which the app must begin its response to the HTTP request in <see cref="Exchange"/>.
+    /// </summary>
     internal Deadline AnswerBy { get; init; }
 
     /// <summary>Address of the calling function. Default if no function made the call.</summary>
@@ -115,8 +117,8 @@ public sealed class Invocation
     internal bool SharesPlace { get; init; }
 
     /// <summary>
-    /// Concurrency limiter in which the invocation holds its own slot. Null if the invocation has
-    /// no slot of its own.
+    /// Concurrency limiter of the function, in which the invocation holds a slot. Null if the
+    /// invocation has no slot of its own.
     /// </summary>
     internal Gate? Gate =>
         SharesPlace ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;

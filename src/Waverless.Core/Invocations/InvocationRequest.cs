@@ -116,8 +116,9 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// The caller, if it is checked for cancellation only once the call takes longer than usual. Null
-    /// if cancellation is monitored from the start of the call.
+    /// Detects that the HTTP client has disconnected. Set for short functions, where monitoring the
+    /// client is deferred until the call takes longer than usual. Null if the client is monitored
+    /// from the start, or if there is no HTTP client.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }
 

@@ -91,8 +91,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             BinaryPrimitives.ReadInt32LittleEndian(identity[sizeof(ulong)..])
         );
 
-        // No job id is stored for the idempotency key if the key was used for a message that is not a
-        // job.
+        // The job id is missing if the idempotency key belongs to a message that is not a job.
         var name = await ReadAsync(home, NameKeyOf(once), ct);
         return new QueuedJob(
             first,

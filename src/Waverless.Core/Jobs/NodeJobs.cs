@@ -83,8 +83,9 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         }
         finally
         {
-            // Complete and remove the task that WhenChanged registered for the job. This wakes other
-            // callers that await the same task. They read the job's status and then wait again.
+            // Remove the task that WhenChanged registered for the job. This also completes the task,
+            // which is harmless: other callers that await the task read the job's status and wait
+            // again.
             runs.Changed(parsed);
         }
 

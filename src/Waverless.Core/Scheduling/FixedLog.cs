@@ -4,10 +4,10 @@ using Waverless.Binary;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Computes -ln(u) in fixed point for u = ((x >> 11) + 1) / 2^53 in (0, 1]. All calculations and
-/// tables use integers, so that every platform gets the same bits. <c>Math.Log</c> can differ in
-/// the last bit. The error is less than 2^-41. The results must never change, as with
-/// <see cref="FrozenHash"/>.
+/// Computes -ln(u) in fixed point. A 64-bit input x is mapped to u = ((x >> 11) + 1) / 2^53, which is
+/// in (0, 1]. The error is less than 2^-41. Only integers are used, so that every platform gets the
+/// same bits; <c>Math.Log</c> can differ in the last bit. Like the results of
+/// <see cref="FrozenHash"/>, the results must never change.
 /// </summary>
 internal static class FixedLog
 {
@@ -44,9 +44,9 @@ internal static class FixedLog
     }
 
     /// <summary>
-    /// Returns a lower bound of <see cref="NegativeLog"/> that is faster to compute. The bound is
-    /// based on 1 - u, which is never greater than -ln(u). The two are close when -ln(u) is small,
-    /// which is the only case in which accuracy matters.
+    /// Returns a lower bound of -ln(u) that is faster to compute than <see cref="NegativeLog"/>. The
+    /// bound is slightly below 1 - u, which never exceeds -ln(u). The bound is accurate only when
+    /// -ln(u) is small, which is the only case in which accuracy matters.
     /// </summary>
     public static long NegativeLogAtLeast(ulong x)
     {

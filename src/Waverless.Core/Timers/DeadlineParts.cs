@@ -24,7 +24,9 @@ internal sealed record DeadlineParts
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Creates the system timers that wake the driver at deadlines.</summary>
+    /// <summary>
+    /// Creates the system timers that wake <see cref="DeadlineDriver"/> at deadlines.
+    /// </summary>
     public required TimeProvider Alarms { get; init; }
 
     public required ILogger Logger { get; init; }

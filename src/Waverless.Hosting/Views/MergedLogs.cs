@@ -73,8 +73,9 @@ internal sealed class MergedLogs : IViewMerge
             .OrderBy(item => item.line.GetProperty(Time).GetString(), StringComparer.Ordinal)
             .ToList();
 
-        // The merged list is not truncated for a client that follows the log. Each node has already applied
-        // the limit and advanced its position, so omitted entries would be lost.
+        // Do not truncate the merged list for a client that follows the log. The returned log
+        // position is after all entries that the nodes sent, so the client would never receive the
+        // omitted ones.
         var shown = IsPosition(query["since"]) ? all : all.TakeLast(page.Limit);
         json.WriteStartArray(Lines);
         foreach (var (node, line) in shown)

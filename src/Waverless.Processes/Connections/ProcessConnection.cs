@@ -12,7 +12,7 @@ namespace Waverless.Processes.Connections;
 /// </summary>
 internal sealed class ProcessConnection : IDisposable
 {
-    /// <summary>Maximum number of running calls at which frames are sent without batching.</summary>
+    /// <summary>Outgoing frames are batched if more than this number of calls are running.</summary>
     private const int FewCalls = 4;
 
     private readonly ConcurrentDictionary<ulong, ProcessCall> _calls = new();
@@ -72,7 +72,8 @@ internal sealed class ProcessConnection : IDisposable
         TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUse));
 
     /// <summary>
-    /// Whether calls are running, and all of them are cancelled calls of a replaced app version.
+    /// Whether at least one call is running, and every running call has been cancelled and belongs to
+    /// an app version that was replaced.
     /// </summary>
     public bool HasOnlyLeftOverCalls =>
         !_calls.IsEmpty && _calls.Values.All(call => call.IsLeftOver);
@@ -177,7 +178,7 @@ internal sealed class ProcessConnection : IDisposable
         _channel.Write(frame, isOneOfMany: Volatile.Read(ref _running) > FewCalls);
 
     /// <summary>
-    /// Answers a request of the process. A null answer only marks the request as done.
+    /// Marks a request of the process as done and sends the answer, unless the answer is null.
     /// </summary>
     public void Answer(Frame request, Frame? answer)
     {

@@ -20,9 +20,9 @@ internal sealed class PostgresLog(
 ) : ISharedLog
 {
     /// <summary>
-    /// Threshold for the average size of a checkpoint's values, in bytes. From this size on, the
-    /// checkpoint is read in key order, which lets the engine write it faster. For many small
-    /// records, sorting in the database takes more time than it saves.
+    /// Minimum average size of a checkpoint's values, in bytes, for reading the checkpoint in key
+    /// order. The local storage engine writes sorted records faster. For smaller values, sorting in
+    /// the database takes more time than it saves.
     /// </summary>
     private const long OrderedValueBytesMin = 32 * 1024;
 

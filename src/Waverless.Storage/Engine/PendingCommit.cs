@@ -13,7 +13,8 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
 
     private ManualResetValueTaskSourceCore<CommitResult> _source = new()
     {
-        // Continuations must not run on the thread that writes the group: they would delay it.
+        // Continuations must not run on the thread that writes commits, because they would delay
+        // other commits.
         RunContinuationsAsynchronously = true,
     };
 

@@ -110,7 +110,8 @@ internal sealed class LogScan
             return;
         }
 
-        // A write that failed leaves a damaged record, after which the log continues without a gap.
+        // No changes are missing before this record, so earlier damage does not stop a replay. A
+        // failed write can leave this kind of damage.
         DamagedFile = null;
         Last = Math.Max(Last, last);
     }

@@ -28,8 +28,8 @@ internal sealed class TcpChannel(Socket socket, SslStream tls, NodeId peer) : Wi
     {
         if (Interlocked.Exchange(ref _isAborted, 1) == 0)
         {
-            // Closing the socket ends running reads and writes. There is no TLS shutdown message,
-            // because the other node may hang.
+            // Closing the socket ends running reads and writes. Skip the TLS shutdown message,
+            // because sending it could block if the other node hangs.
             socket.Dispose();
         }
     }

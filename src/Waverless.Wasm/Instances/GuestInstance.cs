@@ -89,7 +89,10 @@ internal unsafe struct GuestInstance
     /// <summary>Makes the host functions of a guest context use this instance's memory.</summary>
     internal readonly void Bind(GuestContext guest) => guest.Bind(_context, _memory, _hasMemory);
 
-    /// <summary>Restarts the epoch checks for the next invocation of a reused instance.</summary>
+    /// <summary>
+    /// Restarts the periodic deadline checks (Wasmtime epochs) for the next invocation of a reused
+    /// instance.
+    /// </summary>
     internal readonly void Rearm() => StoreNative.SetEpochDeadline(_context, 1);
 
     /// <summary>Copies the payload to the guest's memory and calls the function.</summary>

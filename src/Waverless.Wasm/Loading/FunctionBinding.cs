@@ -25,8 +25,8 @@ internal sealed class FunctionBinding
     internal bool TakesPayload { get; }
 
     /// <summary>
-    /// Number of values for which a call needs space: the larger of the numbers of arguments and
-    /// results.
+    /// Length of the buffer that holds the arguments and results of a call: the argument count or the
+    /// result count, whichever is larger.
     /// </summary>
     internal int SlotCount { get; }
 

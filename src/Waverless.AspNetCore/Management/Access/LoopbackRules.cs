@@ -107,9 +107,10 @@ internal static class LoopbackRules
         IsLoopbackHost(request.Host.Host) && IsDirect(request);
 
     /// <summary>
-    /// Returns whether the connection comes from this machine and shows no sign of a proxy.
-    /// Requests through a Unix socket have no address. HTTP/1.0 counts as a proxy, because nginx
-    /// uses it for upstream servers and adds no header by default.
+    /// Returns whether the connection comes from this machine and shows no sign of a proxy. A
+    /// connection without an IP address, such as a Unix socket, counts as local. An HTTP/1.0 request
+    /// counts as proxied, because by default nginx forwards requests as HTTP/1.0 and adds no
+    /// forwarding header.
     /// </summary>
     private static bool IsDirect(HttpRequest request) =>
         (request.HttpContext.Connection.RemoteIpAddress is not { } remote || IsLoopback(remote))

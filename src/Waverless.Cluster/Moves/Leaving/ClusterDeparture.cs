@@ -56,7 +56,8 @@ internal sealed class ClusterDeparture(
     }
 
     /// <summary>
-    /// Marks a node as left. The node calls this for itself when it has no partitions and is idle.
+    /// Records that a node has left the cluster. The leaving node calls this method when it has no
+    /// partitions and is idle.
     /// </summary>
     /// <returns>False if the attempt must be repeated.</returns>
     public async Task<bool> TryEndAsync(NodeId node, CancellationToken ct)
@@ -121,8 +122,9 @@ internal sealed class ClusterDeparture(
     private Task<bool> TryChangeAsync(NodeId node, State from, State to, CancellationToken ct) =>
         AskAsync(async () =>
         {
-            // The last two workers must not leave at the same time. The commit therefore succeeds
-            // only if another worker is in service and its member record has not changed.
+            // The last two workers must not leave at the same time. A node is therefore marked as
+            // leaving only if another worker is in service and that worker's member record is
+            // unchanged at the time of the commit.
             (NodeId, ulong)? other = to == State.Leaving ? await FindOtherAsync(node, ct) : null;
             var (entry, number) = await FindAsync(node, ct);
             if (entry.State != from)
@@ -153,7 +155,10 @@ internal sealed class ClusterDeparture(
             );
     }
 
-    /// <summary>Returns another worker in service, and the revision of its record.</summary>
+    /// <summary>
+    /// Returns a worker in service other than <paramref name="node"/>, and the revision of that
+    /// worker's member record.
+    /// </summary>
     private async Task<(NodeId, ulong)> FindOtherAsync(NodeId node, CancellationToken ct)
     {
         var others = (await store.MembersAsync(ct))

@@ -64,8 +64,8 @@ internal sealed class NodeNotes(IPartitionTransfer transfer, IStorageEngine engi
     }
 
     /// <summary>
-    /// Stores a placement map, unless the stored map is at least as new and has a matching
-    /// <see cref="PlacementMap.History"/>.
+    /// Stores a placement map. Does nothing if the stored map is at least as new and belongs to the
+    /// same sequence of maps (<see cref="PlacementMap.History"/>).
     /// </summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
     public void Keep(PlacementMap map)

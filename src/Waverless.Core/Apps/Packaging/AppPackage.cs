@@ -20,9 +20,9 @@ public sealed record AppPackage(
     public const string FilesFolder = "files/";
 
     /// <summary>
-    /// Whether the package comes from the node's store or from a folder in the host's configuration,
-    /// so an earlier run of the host may have accepted it. If true, settings that have no effect are
-    /// logged as warnings. If false, these settings cause the package to be rejected.
+    /// Whether the package comes from the node's store or from a folder in the host's configuration.
+    /// An earlier run of the host may have accepted such a package. Settings that have no effect are
+    /// therefore only logged as warnings. In any other package, they cause a rejection.
     /// </summary>
     internal bool IsRestored { get; init; }
 

@@ -3,9 +3,9 @@ using System.Collections.Immutable;
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Reads a function in the older format with <c>event</c>, <c>args</c> and <c>kvs</c>. In this
-/// format, an index refers to the key patterns in sorted order. <c>args</c> is checked but not
-/// used, because the trigger determines the payload.
+/// Reads a function in the older manifest format with <c>event</c>, <c>args</c> and <c>kvs</c>. This
+/// format refers to a key pattern by its index in the sorted list of patterns. <c>args</c> is checked
+/// but not used, because the trigger determines the payload.
 /// </summary>
 internal static class LegacyFunctionReader
 {

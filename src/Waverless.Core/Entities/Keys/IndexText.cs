@@ -13,7 +13,8 @@ internal static class IndexText
     /// <summary>Maximum length of the encoded text without the hash, in bytes.</summary>
     public const int BytesMax = 100;
 
-    // Escape byte, written before every character whose code is less than or equal to this byte.
+    // Characters from U+0000 to U+0022 are written as Escape, followed by their code plus
+    // EscapedOffset.
     private const byte Escape = (byte)'"';
     private const int EscapedOffset = 0x30;
     private const byte CutOff = (byte)'~';

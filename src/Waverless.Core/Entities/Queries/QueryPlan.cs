@@ -92,9 +92,8 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                     [
                         .. prefix.Written,
                         .. limit.Value.AsSpan(0, limit.Value.Length - 1),
-                        // The last byte decides where the range boundary lies. With End, the boundary
-                        // is before all index entries that equal the compared value. With End + 1, it
-                        // is after them.
+                        // An encoded value ends with the byte End. Keeping End puts the bound before
+                        // all index entries with that value. End + 1 puts the bound after them.
                         isAfter ? (byte)(IndexValue.End + 1) : IndexValue.End,
                     ]
             );
@@ -109,7 +108,8 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                 };
         }
 
-        // Comparisons never select null, which comes before all other values.
+        // Null sorts first in the index and never satisfies a comparison, so start the range after
+        // the null entries.
         return limits.Count == 0
             ? range
             : range with

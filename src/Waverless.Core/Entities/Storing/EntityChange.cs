@@ -29,7 +29,8 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         {
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
 
-            // A new entity needs no read, because the commit requires that its key is absent.
+            // For a new entity, skip reading the old value: the commit fails if the key already
+            // exists.
             var old =
                 IsNew ? Describe(null, null)
                 : store.Recall(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known

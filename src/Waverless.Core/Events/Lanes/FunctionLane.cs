@@ -22,9 +22,9 @@ internal sealed class FunctionLane : IDisposable
     private const int LookOutsMax = 100;
 
     /// <summary>
-    /// Idle time after which the lane starts a processing loop early, while the commit of the next
-    /// event is still being written. After a shorter idle time, the threads are still awake, so an
-    /// early start saves no time.
+    /// If the lane has been idle for this long, it starts a processing loop early, while the commit
+    /// of the next event is still being written. After a shorter idle time, the threads that run
+    /// events are still awake, so an early start saves no time.
     /// </summary>
     private static readonly TimeSpan AsleepAfter = TimeSpan.FromMilliseconds(0.5);
 
@@ -290,7 +290,7 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Schedules an event for its due time. A parked event is added to the node's parked events instead.
+    /// Schedules an event for its due time, or adds it to <see cref="ParkedEvents"/> if it is parked.
     /// </summary>
     public void WaitUntilDue(PendingEvent pending, long dueMs)
     {
@@ -335,8 +335,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Puts events of a batch that share an ordering key back into the queue, so that they run again in
-    /// order. The ordering key remains held.
+    /// Requeues events that ran in one batch and have the same ordering key, so that they run again
+    /// in order. The ordering key is not released.
     /// </summary>
     /// <param name="first">
     /// Event that holds the ordering key and runs next. Null if another event holds the key.

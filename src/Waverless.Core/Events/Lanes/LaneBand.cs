@@ -10,7 +10,8 @@ internal sealed class LaneBand(byte priority)
     public byte Priority => priority;
 
     /// <summary>
-    /// Highest position that has been in memory. Reads from disk continue after this position.
+    /// Highest position of any event that has been held in memory. Reads from disk continue after
+    /// this position.
     /// </summary>
     public EventPosition Last { get; set; } = new(0, priority, 0, 0);
 

@@ -30,8 +30,8 @@ internal sealed partial class LaneQueue
         !_passed.Contains(key) && (_held[key]?.Count ?? 0) == 0;
 
     /// <summary>
-    /// Returns whether further events that wait for an ordering key must be left on disk and not be
-    /// kept in memory.
+    /// Returns whether further events that wait for the given ordering key must stay on disk instead
+    /// of being queued in memory.
     /// </summary>
     private bool MustPass(in KvKey key) =>
         _passed.Contains(key)

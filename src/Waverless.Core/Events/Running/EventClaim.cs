@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Identifies an event that may run several times at once. The first commit ends the event. The
-/// commits of all other runs fail, because the event's record no longer exists.
+/// Identifies an event that may have several concurrent runs. The first run that commits completes
+/// the event. The commits of all other runs fail, because the event's record no longer exists.
 /// </summary>
 /// <param name="Function">Name of the function in UTF-8.</param>
 /// <param name="State">State of the event's record.</param>

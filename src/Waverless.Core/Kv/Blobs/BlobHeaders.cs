@@ -4,10 +4,10 @@ using System.Text;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Content type and file name of a blob. These headers are stored as one record among the blob's
-/// chunks, so that nodes with an older version ignore the record on reads and delete it with the
-/// blob. Format: version (1 byte), then both strings in UTF-8, separated by a line feed. An empty
-/// string means null.
+/// Content type and file name of a blob. Both are stored in one record among the blob's chunks. Older
+/// versions of Waverless therefore delete the record with the blob, although they never read it.
+/// Format: version (1 byte), then both strings in UTF-8, separated by a line feed. An empty string
+/// means null.
 /// </summary>
 internal readonly record struct BlobHeaders(string? ContentType, string? FileName)
 {

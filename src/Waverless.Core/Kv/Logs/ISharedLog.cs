@@ -28,10 +28,11 @@ internal interface ISharedLog
     Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct);
 
     /// <summary>
-    /// Appends the records of a group of commits. Completes when the outcome is clear or cannot be
-    /// determined in time. The wait is never cancelled, because the entry may already be stored.
+    /// Appends the records of a group of commits as one log entry. Completes when the outcome is
+    /// known, or when the outcome could not be determined in time. The wait is never cancelled,
+    /// because the entry may already be stored.
     /// </summary>
-    /// <param name="head">The partition, as it was opened.</param>
+    /// <param name="head">Head that was returned when the log was opened.</param>
     /// <param name="before">Revision of the previous entry.</param>
     /// <param name="revision">Revision of the last commit in the group.</param>
     /// <param name="records">The records. Must not change until the call has completed.</param>
@@ -50,7 +51,7 @@ internal interface ISharedLog
     /// Writes changed records to the checkpoint, and deletes the log entries that the checkpoint
     /// now covers.
     /// </summary>
-    /// <param name="head">The partition, as it was opened.</param>
+    /// <param name="head">Head that was returned when the log was opened.</param>
     /// <param name="revision">Revision of the checkpoint.</param>
     /// <param name="changes">
     /// The changed records in any order, except that deleted ranges come first.

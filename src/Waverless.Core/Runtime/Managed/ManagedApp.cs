@@ -157,8 +157,8 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
         catch (OperationCanceledException) when (!running.IsCompleted)
         {
-            // Other callbacks of the token run first, so that a function that observes the token
-            // can end.
+            // Yield, so that the token's other callbacks run first. A function that observes the
+            // token then has a chance to end.
             await Task.Yield();
             return true;
         }

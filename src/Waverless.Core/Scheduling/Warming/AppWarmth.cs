@@ -1,9 +1,9 @@
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
-/// Estimates the number of warm instances of an app on this node from the number of simultaneous
-/// runs and the instances that were started in advance. Thread-safe. Concurrent calls can make the
-/// estimate slightly inaccurate.
+/// Estimates how many warm instances an app has on this node. The estimate is based on the number of
+/// concurrent invocations and on the number of instances that were started in advance. Thread-safe,
+/// but concurrent calls can make the estimate slightly inaccurate.
 /// </summary>
 internal sealed class AppWarmth
 {

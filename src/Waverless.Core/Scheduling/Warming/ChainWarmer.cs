@@ -7,8 +7,8 @@ using Waverless.Scheduling.Characters;
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
-/// Warms apps before they are called. When a function starts that usually triggers functions of
-/// another app, that app is warmed.
+/// Warms apps before they are called. If a function usually triggers functions of another app, that
+/// app is warmed as soon as the function starts.
 /// </summary>
 /// <param name="catalog">The deployed apps.</param>
 /// <param name="keeper">Warms apps on this node.</param>

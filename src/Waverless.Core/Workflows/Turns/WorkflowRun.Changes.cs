@@ -79,8 +79,8 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Returns whether a history item is a step that the workflow's code must repeat on replay. Change
-    /// markers are optional.
+    /// Returns whether a history item is a step that the workflow's code must repeat on replay. The
+    /// markers that <see cref="HasChanged"/> records need not be repeated.
     /// </summary>
     private static bool IsRequired(HistoryItem item) =>
         item is { IsStep: true, Kind: not HistoryKind.Change };

@@ -31,7 +31,8 @@ internal ref struct ChangeRecordReader(ReadOnlySpan<byte> record)
     public bool HasValue { get; private set; }
 
     /// <summary>
-    /// Writer that made the changes. Empty if unknown. Set only after all changes are read.
+    /// Encoded <see cref="CommitWriter"/>, which identifies the invocation that made the changes.
+    /// Empty if unknown. Set only after all changes are read.
     /// </summary>
     public ReadOnlySpan<byte> Writer { get; private set; }
 

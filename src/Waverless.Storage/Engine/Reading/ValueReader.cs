@@ -24,8 +24,8 @@ internal static class ValueReader
         IBufferWriter<byte> into
     )
     {
-        // Try the newest state first. It is faster to read than a snapshot, and the shared log has
-        // usually confirmed all of its commits.
+        // Reading the newest data is faster than reading a snapshot, but is allowed only if the
+        // shared log has confirmed every commit. That is usually the case.
         if (queue.IsConfirmed(out var stamp))
         {
             var fullBytes = PartitionKeys.PrefixBytes + key.Length;
