@@ -46,9 +46,9 @@ public static class StoreRepair
 
     /// <summary>
     /// Prepares a store for use after its folder was replaced with an old copy. As after a restore
-    /// from a backup, the store gets a new incarnation, its new revisions are higher than all
-    /// earlier ones, and triggers are paused. Without this call, the store would issue revisions
-    /// again that other nodes and clients have stored.
+    /// from a backup, the store gets a new incarnation, its new revisions are higher than all earlier
+    /// ones, and triggers are paused. Without this call, the store would reuse revision numbers that
+    /// other nodes and clients have already stored.
     /// </summary>
     /// <param name="folder">Data folder of the engine. No engine may have it open.</param>
     /// <param name="time">Clock for the new incarnation.</param>

@@ -95,8 +95,8 @@ internal static class ExperimentsCommand
             await ResultFiles.CheckAsync(run.Terminal.PathOf(planned), append: false, ct);
         }
 
-        // Create the network before any experiment runs. If the creation failed later, the results
-        // of the earlier experiments would be lost.
+        // Set up the slow network for the cluster experiment before any experiment runs. If the setup
+        // failed later, the results of the earlier experiments would be lost.
         await using var network = parts.Contains(ExperimentPart.Cluster)
             ? await cluster.CreateNetworkAsync(run, ct)
             : null;

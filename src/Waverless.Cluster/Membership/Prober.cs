@@ -85,9 +85,10 @@ internal sealed class Prober(
         );
 
     /// <summary>
-    /// Responds to a ping. <paramref name="sender"/> is this node's record of the node that sent the
-    /// ping. The response includes this record if it does not mark the sender as alive, or if its
-    /// boot number is higher than the ping's. The sender can then refute the record.
+    /// Responds to a ping. <paramref name="sender"/> is this node's membership record for the pinging
+    /// node. The record may contradict the ping: it may show that node as not alive, or with a higher
+    /// boot number. In that case, the response includes the record, so that the pinging node can
+    /// refute it.
     /// </summary>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(

@@ -15,16 +15,16 @@ internal static class MoveKeys
     public const string MemberPrefix = "member/";
 
     /// <summary>
-    /// Returns the key of a node's record, which contains its properties and whether it is in
-    /// service.
+    /// Returns the key of a node's member record. The record contains the node's properties and
+    /// whether the node is in service.
     /// </summary>
     public static string MemberOf(NodeId node) => MemberPrefix + node;
 
     /// <summary>
-    /// Returns the key of a node's registration. A node writes its registration when it starts to
-    /// watch the placement map. Writing the registration also makes all unfinished shard moves to or
-    /// from the node fail. The node therefore writes the registration again before it deletes
-    /// partitions that are part of an unfinished move.
+    /// Returns the key of a node's registration, which the node writes when it starts to watch the
+    /// placement map. A shard move succeeds only if the registrations of its source and target nodes
+    /// are unchanged. Before a node deletes partitions of an unfinished move, it registers again to
+    /// make that move fail.
     /// </summary>
     public static string GreetingOf(NodeId node) => "greeting/" + node;
 }

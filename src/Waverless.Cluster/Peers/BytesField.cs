@@ -11,7 +11,10 @@ namespace Waverless.Cluster.Peers;
 /// <param name="Value">Content. An empty field is not sent.</param>
 internal readonly record struct BytesField(int Number, ReadOnlySequence<byte> Value)
 {
-    /// <summary>Maximum size of the field's tag and length, with 5 bytes each.</summary>
+    /// <summary>
+    /// Maximum size in bytes of the tag and the length that precede the field's content. Each takes
+    /// up to 5 bytes.
+    /// </summary>
     public const int PrefixBytesMax = 10;
 
     private const uint LengthDelimited = 2;

@@ -59,10 +59,10 @@ internal static class TaskWaitExtensions
 
     private static TaskCompletionSource FirstOf(Task task)
     {
-        // GetAwaiter is used because its callback runs on the current scheduler.
-        // RunContinuationsAsynchronously is not set, so that the waiting code resumes synchronously
-        // if possible, as with Task.WaitAsync. A cancelled wait then ends before other code reacts to
-        // the same token.
+        // GetAwaiter is used because its callback runs on the current scheduler. Do not set
+        // RunContinuationsAsynchronously: as with Task.WaitAsync, the waiting code must resume
+        // synchronously if possible. This lets a cancelled wait end before other code reacts to the
+        // same cancellation.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

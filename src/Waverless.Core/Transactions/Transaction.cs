@@ -81,8 +81,8 @@ internal sealed class Transaction(
             return page;
         }
 
-        // The result also depends on the first key of the next page, so the range that is checked
-        // for conflicts must include that key.
+        // The returned page also reveals the first key of the next page. The range that is checked
+        // for conflicts must therefore include that key.
         var (from, to) =
             page.Next is not { } next ? (range.From, range.To)
             : range.Reverse ? (next, range.To)
@@ -90,8 +90,8 @@ internal sealed class Transaction(
         _reads.NoteRange(from, to);
         foreach (var entry in page.Entries)
         {
-            // The expiry of a value does not count as a change of a range, so check this key
-            // separately.
+            // The conflict check for a range does not detect expired values. Each key that can expire
+            // therefore gets its own check.
             if (entry.DeadlineMs != 0)
             {
                 Note(entry.Key, new ReadMark(ReadKind.Revision, entry.Number));

@@ -72,8 +72,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 pause = pause * 2 < LongestPause ? pause * 2 : LongestPause
             )
             {
-                // The change signal fires only on the node that runs the workflow. That may be
-                // another node, so the status is also polled.
+                // WhenChanged completes only if this node runs the workflow. Another node may run it,
+                // so also poll the workflow's status.
                 var changed = runs.WhenChanged(signal);
                 var workflow = await FindAsync(function, id, ct);
                 if (workflow is null or { HasEnded: true })
@@ -86,8 +86,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
         finally
         {
-            // Firing the workflow's change signal also removes it, so that it does not leak. Other
-            // callers that wait for this workflow wake up, read its status and wait again.
+            // Remove the entry that WhenChanged created, so that it does not leak. This also wakes
+            // other callers that wait for the same workflow. They read its status and wait again.
             runs.Changed(signal);
         }
     }

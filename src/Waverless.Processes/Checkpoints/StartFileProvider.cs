@@ -19,8 +19,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     private static readonly TimeSpan _longestPause = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Maximum number of checks for a process's first completed call. After that, the start files are
-    /// created anyway.
+    /// Maximum number of times that the provider checks whether a process has completed its first
+    /// call. After the last check, the provider stops waiting for that call.
     /// </summary>
     private const int LooksMax = 10;
 
@@ -86,7 +86,10 @@ internal sealed class StartFileProvider : IAsyncDisposable
         _closing.Dispose();
     }
 
-    /// <summary>Waits until a process has recorded enough data to create the start files.</summary>
+    /// <summary>
+    /// Waits until a process has warmed up or exited, so that files that speed up later starts can be
+    /// created from its run.
+    /// </summary>
     private async Task LearnAsync(ProcessInstance instance)
     {
         for (var looks = 0; !instance.Exited.IsCompleted; looks++)
@@ -131,9 +134,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
         {
-            // Check whether this node can create the start files before trying to download them. This
-            // order ensures that the node always makes one last download attempt before it creates
-            // the files itself.
+            // Read this flag before the download, not after it. Once this node is able to create the
+            // files itself, it then makes one more attempt to download them first.
             var canMake = _hasLearned.Task.IsCompleted;
             if (_isThere = await _exchange.TryFetchAsync(_files, ct))
             {

@@ -7,9 +7,9 @@ using Waverless.Processes.Starting;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Computes cache keys for start files, which are stored to make an app's process start faster. A
-/// key covers everything that the files depend on, such as the program and the environment
-/// variables. Files that were created for one key must not be used for another.
+/// Computes cache keys for the files that make an app's process start faster. Each key is a hash of
+/// everything that these files depend on, such as the program and the environment variables. Files
+/// that were created for one key must not be used for another.
 /// </summary>
 internal static class StartKey
 {
@@ -49,9 +49,9 @@ internal static class StartKey
     }
 
     /// <summary>
-    /// Returns a cache key that is the same on all nodes that can share <see cref="IStartFiles"/>.
-    /// Runtimes such as the JVM silently ignore incompatible start files. A node therefore compares
-    /// keys to detect that it must create its own files.
+    /// Returns the cache key under which nodes share <see cref="IStartFiles"/>. Nodes get the same
+    /// key only if they can use each other's files. The key must detect incompatible files, because
+    /// runtimes such as the JVM ignore them without an error.
     /// </summary>
     /// <inheritdoc cref="Of" path="/param"/>
     public static string Everywhere(string version, StartPlan plan)

@@ -119,9 +119,11 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Returns whether processes can join child groups of the node's group. Only the root group, which has no
-    /// <c>cgroup.type</c> file, can contain both processes and child groups with processes. Any other group
-    /// must be empty, even though the kernel allows some controllers to be enabled in a non-empty group.
+    /// Returns whether processes can be added to children of the node's control group. Linux allows
+    /// this only if the parent group contains no processes or is the root group (which has no
+    /// <c>cgroup.type</c> file). If necessary, this method tries to move the node out of its group.
+    /// Enabling a controller is not a sufficient test, because some can be enabled in a non-empty
+    /// group.
     /// </summary>
     private static bool IsFree(string own) =>
         !File.Exists(Path.Combine(own, "cgroup.type"))

@@ -65,7 +65,8 @@ internal sealed class AppFolder(string root)
     }
 
     /// <summary>
-    /// Deletes the folders of other versions that remain after a node was killed.
+    /// Deletes the folders of app versions that are not in use. A node that is killed leaves such
+    /// folders behind.
     /// </summary>
     private void RemoveAbandoned(string versions, string needed)
     {

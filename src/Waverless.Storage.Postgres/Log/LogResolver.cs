@@ -5,8 +5,8 @@ using Waverless.Storage.Postgres.Database;
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>
-/// Determines whether a log entry was stored after an append has failed or timed out, for example
-/// during a database failover. Appends the entry again if it is certainly missing.
+/// Resolves an append that failed or timed out, for example during a database failover. Checks
+/// whether the log entry was stored, and appends the entry again if it is certainly missing.
 /// </summary>
 internal sealed class LogResolver(
     PostgresConnections connections,

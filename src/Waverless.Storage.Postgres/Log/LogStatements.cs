@@ -19,9 +19,9 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Returns the revision of a partition if the partition still has the given epoch. The statement
-    /// is an update, so PostgreSQL must make it as durable as a commit. A former primary server
-    /// therefore cannot return an outdated revision.
+    /// Returns the revision of a partition if the partition still has the given epoch. After a
+    /// failover, a SELECT on the former primary server could return an outdated revision. This
+    /// statement is an UPDATE instead, which succeeds only if the server can still commit durably.
     /// </summary>
     public const string Confirm = """
         UPDATE wv_partition SET revision = revision WHERE id = $1 AND epoch = $2 RETURNING revision
@@ -93,9 +93,10 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Starts a checkpoint and returns its number. If an earlier checkpoint lost its connection,
-    /// waits for that checkpoint's running statements. Later statements of the earlier checkpoint
-    /// have no effect, so they cannot overwrite newer records.
+    /// Starts a checkpoint and returns its number. An earlier checkpoint that lost its connection may
+    /// still have statements running on the server. This statement waits for them. After that,
+    /// statements with an older checkpoint number have no effect, so they cannot overwrite newer
+    /// records.
     /// </summary>
     public const string BeginCheckpoint = """
         UPDATE wv_partition SET checkpoint = checkpoint + 1 WHERE id = $1 AND epoch = $2

@@ -24,8 +24,9 @@ internal static class FirstRevision
     public const long CreationTimeMs = 0;
 
     /// <summary>
-    /// Amount that a restore adds to the newest revision number in the backup, if the number that is
-    /// computed from the current time is not higher.
+    /// Number of revisions that a restore skips after the newest revision in the backup. Used only if
+    /// the time-based first revision would not be higher than that revision, for example because the
+    /// clock is wrong.
     /// </summary>
     private const ulong Gap = 1UL << 40;
 

@@ -41,8 +41,9 @@ internal sealed class PartitionState
     public DeferredCounts Deferred { get; set; }
 
     /// <summary>
-    /// Cache of value headers, which saves reads during commits. Null if the partition uses a shared
-    /// log, because a commit is then applied before earlier commits are stored.
+    /// Cache of value headers, which saves reads during commits. The cache must match the store. Null
+    /// if the partition uses a shared log, because commits are then applied before earlier ones are
+    /// stored, and the cache would be ahead of the store.
     /// </summary>
     public KnownValues? Known { get; set; }
 

@@ -11,8 +11,8 @@ namespace Waverless.Storage.Logs;
 
 /// <summary>
 /// Copies the changed records of a partition to the checkpoint of the shared log, so that the log
-/// stays short. The partition accepts commits while the copy runs. The partition's sequencer
-/// serializes the calls.
+/// stays short. The partition accepts commits while the copy runs. Not thread-safe: the partition's
+/// sequencer calls one method at a time.
 /// </summary>
 internal sealed class PartitionCheckpoint(
     EngineContext context,
@@ -31,8 +31,8 @@ internal sealed class PartitionCheckpoint(
     private volatile Task _running = Task.CompletedTask;
 
     /// <summary>
-    /// Adds the keys that imported log entries changed to the next checkpoint. The checkpoint must
-    /// contain these changes, because it replaces the log entries.
+    /// Includes the changes from imported log entries in the next checkpoint. That checkpoint
+    /// replaces these entries, so their changes would otherwise be lost.
     /// </summary>
     public void Adopt(LogImport loaded)
     {
@@ -98,8 +98,8 @@ internal sealed class PartitionCheckpoint(
 
     private IEnumerable<MovedRecord> Read(ChangedKeys changed, IKeyspaceView view)
     {
-        // Fail if the local copy of the partition was deleted, because the snapshot may then lack its
-        // records.
+        // Throw if this node has deleted its copy of the partition, because the snapshot may then be
+        // incomplete.
         DemandOpen();
         foreach (var (from, to) in changed.Ranges)
         {

@@ -208,7 +208,8 @@ internal sealed class LogMark : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // The previous content is still valid, and the next save tries again.
+                // Ignore the error. The marker file keeps its previous content, which is still valid,
+                // and the next save writes the file again.
             }
         }
     }

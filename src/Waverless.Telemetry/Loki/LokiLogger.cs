@@ -79,7 +79,7 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
     }
 
     /// <summary>
-    /// Extracts the invocation id and the text that a function logged from the state of a log entry.
+    /// Reads the invocation id and the function's own message from a log entry's state.
     /// </summary>
     private static (ulong? Invocation, string? Message) WordsOf<TState>(TState state)
     {

@@ -4,10 +4,10 @@ namespace Waverless.Cluster.Membership;
 internal static class BootConflict
 {
     /// <summary>
-    /// Returns whether another process with this node's id and a higher boot number has certainly
-    /// ended. That is the case if the other process is marked as down, has left, or had this node's
-    /// address, on which only one process can listen. If the result is true, this node takes an
-    /// even higher boot number. If it is false, this node stops.
+    /// Returns whether a conflicting process has certainly ended. A conflicting process has this
+    /// node's id and a higher boot number. It has ended if it is marked as down, has left, or used
+    /// the address on which this node now listens. If the result is true, this node takes an even
+    /// higher boot number. Otherwise, this node stops.
     /// </summary>
     public static bool IsOver(MemberRecord other, MemberRecord self) =>
         other.Profile.Address == self.Profile.Address || !other.IsPresent;

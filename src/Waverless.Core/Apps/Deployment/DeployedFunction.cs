@@ -67,8 +67,8 @@ internal sealed class DeployedFunction
     public SensitiveFields? Sensitive { get; }
 
     /// <summary>
-    /// Decides whether events that run on another node are sent together with the value of their
-    /// key.
+    /// Decides whether to include the value of the triggering key when an event is sent to another
+    /// node to run there.
     /// </summary>
     public ValuePrefetchPolicy ValuePrefetch { get; } = new();
 

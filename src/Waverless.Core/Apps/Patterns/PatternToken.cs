@@ -4,8 +4,8 @@ namespace Waverless.Apps;
 internal readonly record struct PatternToken(PatternTokenKind Kind, byte[] Literal)
 {
     /// <summary>
-    /// Number of leading bytes of <see cref="Literal"/> that the placeholder <c>{}</c> could also
-    /// match.
+    /// Number of ASCII letters, digits and hyphens at the start of <see cref="Literal"/>. The
+    /// placeholder <c>{}</c> matches the same characters.
     /// </summary>
     public int SegmentPrefixLength { get; } = CountSegmentPrefix(Literal);
 

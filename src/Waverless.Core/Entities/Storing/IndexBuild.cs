@@ -32,8 +32,9 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     public long Converted { get; private set; }
 
     /// <summary>
-    /// Commits one step. Returns null if all indexes contain all entities, and all entities have the
-    /// current version. A step whose conditions fail has no effect and is repeated.
+    /// Commits the next step of the index build. Returns null if the build is complete: all entities
+    /// are indexed and have the current version. If a concurrent write makes the commit fail, the
+    /// next call repeats the step.
     /// </summary>
     public async ValueTask<CommitResult?> StepAsync()
     {

@@ -15,7 +15,8 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
 {
     private const char Building = '?';
 
-    // Entity type that last passed IsKnownTo. Cached because this object is reused for many commits.
+    // Entity type for which IsKnownTo last returned true. The result is cached because many commits
+    // check the same IndexState.
     private object? _knownTo;
 
     public static async ValueTask<IndexState> ReadAsync(IEntityStore store, KvKey key) =>
@@ -47,8 +48,8 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
         Names.IntersectBy(indexes, name => name.TrimStart(Building));
 
     /// <summary>
-    /// Returns whether a list of indexes is stored and contains only indexes that the entity type
-    /// declares.
+    /// Returns whether this record exists in the store and lists only indexes that
+    /// <typeparamref name="T"/> declares.
     /// </summary>
     public bool IsKnownTo<T>()
         where T : class, IEntity<T>

@@ -269,8 +269,8 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     }
 
     /// <summary>
-    /// Replays dead letters of one partition. All of them are part of one commit, except parked
-    /// events, which are committed separately.
+    /// Replays dead letters and parked events of one partition. The dead letters share one commit.
+    /// Parked events are committed separately.
     /// </summary>
     private async ValueTask<int> ReplayInTurnAsync(DeadLetterId[] ids, CancellationToken ct)
     {
@@ -319,7 +319,8 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     }
 
     /// <summary>
-    /// Returns the event record for replaying a dead letter. The attempt count and the cascade are reset.
+    /// Returns the event record for replaying a dead letter. The new record has no failed attempts
+    /// and is no longer part of the chain of events (cascade) that caused the original event.
     /// </summary>
     private static EventRecord Fresh(DeadLetter letter) =>
         letter.Record with

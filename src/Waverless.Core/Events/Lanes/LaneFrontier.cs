@@ -12,11 +12,11 @@ internal sealed class LaneFrontier
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // Priorities from this number upward have not been read from disk since the node started. 256 if
-    // all priorities have been read.
+    // Lowest event priority whose events have not been read from disk since the node started. The
+    // same applies to all greater priority numbers. 256 if events of all priorities have been read.
     private int _unknownFrom = byte.MaxValue + 1;
 
-    // Priority at which the current read from disk started.
+    // The current read from disk starts with the events of this priority.
     private int _reading;
 
     /// <summary>Whether there may be events that are only on disk.</summary>
@@ -87,11 +87,14 @@ internal sealed class LaneFrontier
         return true;
     }
 
-    /// <summary>Ends a read after all positions of its page have been added.</summary>
+    /// <summary>
+    /// Ends the read that <see cref="BeginRead"/> started. First call <see cref="TryAdvanceByRead"/>
+    /// for each event that was read.
+    /// </summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // Add the position of the page's last record, which is still missing if that record was
-        // unreadable.
+        // Advance past the last record that was read from disk. The caller has not done so if that
+        // record could not be decoded.
         if (last != default)
         {
             TryAdvanceByRead(last);

@@ -99,16 +99,18 @@ internal sealed class SpilledKeys
         (one.Revision, one.Ordinal).CompareTo((other.Revision, other.Ordinal)) < 0;
 }
 
-/// <summary>A read of the skipped events of one ordering key.</summary>
+/// <summary>Range of events to load from disk for one ordering key.</summary>
 /// <param name="Key">The ordering key.</param>
-/// <param name="Start">Position of the first skipped event.</param>
+/// <param name="Start">Position of the key's first event that was left on disk.</param>
 /// <param name="End">
 /// Highest position that the lane had loaded when this read started. The regular reads of the lane
 /// return all later events.
 /// </param>
 internal readonly record struct SkippedKeyRead(KvKey Key, EventPosition Start, EventPosition End)
 {
-    /// <summary>Position after which the read begins.</summary>
+    /// <summary>
+    /// Position just before <see cref="Start"/>, used as the exclusive lower bound.
+    /// </summary>
     public EventPosition After =>
         Start.Ordinal > 0
             ? Start with

@@ -50,8 +50,8 @@ internal sealed class EventRunner(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // No exception may stop the processing of other events. A null outcome makes this event
-            // run again.
+            // An exception from one event must not stop the processing of other events. Setting the
+            // outcome to null makes this event run again.
             Log.RunFailed(parts.Logger, failure, function.Address, pending.Id);
             outcome = null;
         }
@@ -189,8 +189,9 @@ internal sealed class EventRunner(
     {
         if (!function.Statistics.IsQuick)
         {
-            // This function may run for a long time, so write the pending completions of earlier
-            // events now. A quick function writes these completions as part of its own commit.
+            // Earlier events may have finished without being marked as complete in the store yet. A
+            // quick function marks them as part of its own commit. This function may run for a long
+            // time, so mark them now.
             lane.Inbox.StartFlush();
         }
 

@@ -9,7 +9,9 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class EventWindow
 {
-    /// <summary>Index for writes that belong to all events.</summary>
+    /// <summary>
+    /// Special event index which indicates that a write belongs to all events of the invocation.
+    /// </summary>
     public const int Common = -1;
 
     private readonly IReadOnlyList<PendingEvent> _pending;

@@ -236,7 +236,8 @@ internal sealed partial class FunctionInvoker
             runner.Locks.Deadlocks.End(blocked, isGranted);
         }
 
-        // Returns a Task, because a ValueTask must not be used both here and in BlockedByGate.
+        // Converts the ValueTask to a Task. The enclosing method and BlockedByGate both use the
+        // result, and a ValueTask allows only one consumer.
         static async Task<bool> EnterAsync(Gate gate, CancellationToken ct) =>
             await gate.EnterNestedAsync(ct);
     }

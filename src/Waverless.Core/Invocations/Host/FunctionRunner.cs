@@ -20,8 +20,8 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class FunctionRunner
 {
-    // An idle InvocationHost that this thread can reuse. The host of a .NET delegate is never reused,
-    // because the delegate may keep a reference to it after the call.
+    // An idle InvocationHost that this thread can reuse. An InvocationHost that served a .NET
+    // function is never reused, because the function may keep a reference to it after the call.
     [ThreadStatic]
     private static InvocationHost? t_idle;
 
@@ -200,8 +200,8 @@ internal sealed class FunctionRunner
             return new ValueTask<FunctionOutcome>(RerunHere(outcome, function, call));
         }
 
-        // The first run used the caller's thread, where guests must not wait. Continue on a guest
-        // thread, or report the conflict if none is available.
+        // Running a synchronous function again may block the thread, which is allowed only on a guest
+        // thread. Switch to a guest thread. If none is available, return the commit conflict.
         var work = new GuestRerun(this, function, call, outcome);
         return _threads.TryQueue(work)
             ? new ValueTask<FunctionOutcome>(work.Task)
@@ -329,8 +329,9 @@ internal sealed class FunctionRunner
     }
 
     /// <summary>
-    /// Completes a run and repeats it after a conflict. One method does both, because the overhead of a
-    /// second async method would equal the run time of a fast function.
+    /// Waits for an invocation to end, and runs the function again if its commit had a conflict. Do
+    /// not split this method: a second async method would add as much time as a fast function takes
+    /// to run.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<FunctionOutcome> EndLaterAsync(

@@ -7,9 +7,9 @@ namespace Waverless.Invocations;
 internal sealed partial class InvocationHost
 {
     /// <summary>
-    /// Value of the triggering key, if the partition's owner sent the value with the event. The value
-    /// is discarded if the function accesses other keys, takes a lock or calls a function before
-    /// reading the value, because the value may then be out of date.
+    /// Value of the key that triggered the function. Null unless the node that owns the key sent the
+    /// value with the event. An unread value is discarded when the function accesses other keys,
+    /// takes a lock or calls a function, because the value may then be out of date.
     /// </summary>
     private CarriedValue? Carried => _call.Claim?.Value;
 
@@ -17,9 +17,9 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.Got(Call.Address.App, began, read.Length);
 
-        // If the function ran on another node, a small value of the triggering key would be sent with
-        // the event and save a round trip. Record that saving even when the function runs on the
-        // partition's owner, so that the cost of a remote run can be estimated.
+        // The traffic statistics estimate what it would cost to run the function on another node.
+        // Such a node receives the triggering key's value with the event if the value is small.
+        // Reading that value then needs no round trip.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.Read(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.Read(key.Span, read.Number);

@@ -41,8 +41,8 @@ internal sealed partial class InvocationHost
             return;
         }
 
-        // The log line arrives on the thread of a worker process's connection, where no activity is
-        // current.
+        // Log lines from a worker process arrive on a thread that has no tracing activity. Set the
+        // invocation's activity temporarily, so that the log entry is linked to the trace.
         Activity.Current = _around;
         Write(logger, level, text);
         Activity.Current = null;

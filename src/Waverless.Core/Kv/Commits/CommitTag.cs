@@ -26,8 +26,9 @@ public enum CommitTag : byte
     RequireRangeUnchanged = 4,
 
     /// <summary>
-    /// Storage quota of the partition: bytes in <c>Number</c>, number of keys in
-    /// <c>Position.Revision</c>. A commit that adds data beyond the quota is rejected.
+    /// Storage quota of the partition. <c>Number</c> contains the maximum size in bytes, and
+    /// <c>Position.Revision</c> the maximum number of keys. A commit that adds data beyond the quota
+    /// is rejected.
     /// </summary>
     Quota = 5,
 

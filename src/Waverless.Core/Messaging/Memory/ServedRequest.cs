@@ -1,7 +1,8 @@
 namespace Waverless.Messaging.Memory;
 
 /// <summary>
-/// A request on the node that handles it. The caller must hold the network's lock.
+/// The receiving node's state for one request in the in-memory network. Hold the network's lock while
+/// using this object.
 /// </summary>
 internal sealed class ServedRequest(MemoryTransport at, PendingRequest request) : IDisposable
 {

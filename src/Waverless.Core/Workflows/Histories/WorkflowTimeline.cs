@@ -63,8 +63,8 @@ internal sealed class WorkflowTimeline
     }
 
     /// <summary>
-    /// Marks waiting steps as ended if the input is an event that completes them or a cancellation that
-    /// interrupts them.
+    /// Applies an event or a cancellation from the workflow's history. An event ends a step that
+    /// waits for it. A cancellation ends the steps that it interrupts.
     /// </summary>
     private void EndWaits(HistoryItem input)
     {

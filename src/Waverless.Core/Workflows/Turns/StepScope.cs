@@ -6,8 +6,8 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// The services of one attempt of a step, or of the workflow's own code during one turn. The service scope
-/// is created on first use. Thread-safe.
+/// The dependency injection scope for one attempt of a workflow step, or for the workflow's own code
+/// during one invocation. The scope is created on first use. Thread-safe.
 /// </summary>
 /// <param name="context">The invocation.</param>
 /// <param name="isOfStep">

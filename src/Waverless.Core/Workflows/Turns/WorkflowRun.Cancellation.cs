@@ -3,8 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Workflows;
 
 /// <content>
-/// Handles the cancellation of a workflow. Called functions cannot be stopped, so the workflow's code first
-/// receives their results and can add compensations for them. No new steps start in the meantime.
+/// Handles the cancellation of a workflow. Functions that the workflow has already called cannot be
+/// stopped. The cancellation therefore waits for their results, so that the workflow's code can add
+/// compensations for these calls. No new steps start in the meantime.
 /// </content>
 [SuppressMessage(
     "Design",
@@ -57,9 +58,10 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Returns whether a pending cancellation prevents a step of this kind from starting. Version and
-    /// change markers are always allowed, and writes are allowed unless the run was abandoned. The
-    /// workflow's code does not await these steps, so it could not detect that they were skipped.
+    /// Returns whether a step of this kind must not start while the workflow is being cancelled.
+    /// Version markers, change markers and writes still run, because the workflow's code does not
+    /// await them and would not notice if they were skipped. Writes are skipped only if the
+    /// cancellation does not wait for running calls.
     /// </summary>
     private bool IsStopped(HistoryKind kind) =>
         kind switch
@@ -82,8 +84,9 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Skips the next history item if it marks the point where a cancellation truncated the history. Returns
-    /// whether the item was skipped.
+    /// Skips the next history item if its kind is <see cref="HistoryKind.Abandoned"/>, and returns
+    /// whether it was skipped. Such an item replaces the rest of the history when a workflow is
+    /// cancelled while its code does not match its history.
     /// </summary>
     private bool PassAbandoned()
     {

@@ -22,7 +22,7 @@ internal static class WebPayload
     /// this is the metadata from the host's JSON options.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
-    /// <param name="type">Metadata of the type with the web defaults.</param>
+    /// <param name="type">Default metadata, returned if the host's options do not apply.</param>
     public static JsonTypeInfo TypeOf(FunctionContext context, JsonTypeInfo type) =>
         context.HostJson is { } options
         && IsRequest(context)
@@ -109,8 +109,8 @@ internal static class WebPayload
             : null;
 
     /// <summary>
-    /// Returns whether an HTTP request has no payload that could be bound to a simple parameter: the
-    /// payload is empty, or is a query string with named parameters.
+    /// Returns whether an HTTP request has an empty payload, or only a query string with
+    /// <c>name=value</c> pairs. In both cases, the payload as a whole is not a value for a parameter.
     /// </summary>
     public static bool IsAbsent(FunctionContext context) =>
         IsRequest(context)
