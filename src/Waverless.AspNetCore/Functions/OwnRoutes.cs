@@ -49,9 +49,9 @@ internal static class OwnRoutes
         ];
 
     /// <summary>
-    /// Returns the routes that match a request's path but use other HTTP methods. Returns an empty
-    /// list if any route matches both the path and the method. Such a request has violated a route
-    /// constraint, and its method is not the cause of the failure.
+    /// For a request that reached no function, returns the routes that match its path but not its
+    /// HTTP method. Returns an empty list if any route matches both, because the request then failed
+    /// on a route constraint and not on its method.
     /// </summary>
     public static IReadOnlyCollection<OwnRoute> FindOthers(
         IEnumerable<OwnRoute> own,

@@ -8,8 +8,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Stores the outcomes of invocations that have exceeded their deadline while processing another
-/// node's event. The node that owns the event requests the outcome later. Thread-safe.
+/// Stores the outcomes of events that this node ran for other nodes and that exceeded their deadline.
+/// The node that owns an event requests its outcome later. Thread-safe.
 /// </summary>
 internal sealed class OverdueEvents(TimeProvider time)
 {

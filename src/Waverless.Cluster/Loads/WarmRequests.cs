@@ -13,8 +13,8 @@ using Waverless.Scheduling.Warming;
 namespace Waverless.Cluster.Loads;
 
 /// <summary>
-/// Asks the node that will run the next app of a call chain to warm the app, and handles such
-/// requests from other nodes. If a request is lost, the only effect is a cold start.
+/// Sends and handles requests to start an app in advance. A request goes to the node that will run
+/// the next app in a call chain. If a request is lost, the only effect is a cold start.
 /// </summary>
 internal sealed class WarmRequests(
     ChainWarmer chains,

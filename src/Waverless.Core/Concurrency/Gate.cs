@@ -115,8 +115,9 @@ internal sealed class Gate(int concurrency, int queueMax, TimeProvider? time = n
 
     private bool TryTake()
     {
-        // The count must never exceed the limit, not even briefly. Otherwise, another caller would
-        // be queued although a slot is free.
+        // Use compare-and-swap instead of incrementing the count and undoing the increment on
+        // failure. A count that is briefly too high could make another caller wait although a slot is
+        // free.
         var active = Volatile.Read(ref _active);
         while (active < concurrency)
         {

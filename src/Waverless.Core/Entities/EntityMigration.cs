@@ -7,8 +7,8 @@ namespace Waverless.Entities;
 public static class EntityMigration
 {
     /// <summary>
-    /// Creates a migration from the entity type that an earlier version of the program stored under the
-    /// same keys. The earlier type can have its own migration.
+    /// Creates a migration that converts entities of an earlier type to the current type. Both types
+    /// use the same keys. The earlier type can have its own migration.
     /// </summary>
     /// <typeparam name="TOld">The earlier type.</typeparam>
     /// <typeparam name="T">The type that replaces it.</typeparam>

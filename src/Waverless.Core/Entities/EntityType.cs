@@ -65,9 +65,9 @@ public sealed class EntityType<T>
     internal ImmutableArray<EntityIndex<T>> Indexes { get; }
 
     /// <summary>
-    /// Names of the indexes, plus the entity version if the type has a migration. The
-    /// <see cref="IndexState"/> contains this list when all entities are up to date. The list is
-    /// computed lazily, because the migration might not be initialized when the constructor runs.
+    /// Names of the indexes, plus the entity version if the type has a migration. The stored entities
+    /// are up to date if the <see cref="IndexState"/> contains the same list. Computed lazily,
+    /// because the type's migration might not be initialized yet when the constructor runs.
     /// </summary>
     internal IReadOnlyList<string> Parts =>
         field ??=

@@ -35,8 +35,8 @@ internal interface IWorkflowHost
     void Demand(KvBatch batch);
 
     /// <summary>
-    /// Commits a batch immediately, although the function is atomic. The function's event is not completed by
-    /// this commit.
+    /// Commits a batch immediately, even though an atomic function normally commits only when it
+    /// ends. This commit does not complete the event that started the function.
     /// </summary>
     /// <param name="batch">Writes and messages.</param>
     /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>

@@ -12,9 +12,10 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Lowest job key that this page may contain. Null if there is no limit. Each partition is scanned
-    // from high keys (new jobs) to low keys. A scan that stops early leaves lower keys unread. To
-    // keep the order, the jobs of all partitions below its last key are left for a later page.
+    // Lowest job key that this page may contain. Null if there is no limit. Partitions are scanned
+    // from high keys (new jobs) to low keys. If a scan stops early, this field is raised to the last
+    // key that the scan read. Jobs with lower keys are left for a later page to keep the pages
+    // sorted.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)

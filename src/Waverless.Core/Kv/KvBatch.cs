@@ -257,7 +257,8 @@ public sealed class KvBatch
     /// A new id that <see cref="IJobs.NewId"/> created for the same function and options.
     /// </param>
     /// <param name="function">
-    /// Function of the job, as <c>app/function</c>, or the name of a function in the app of the id.
+    /// Function of the job, as <c>app/function</c>. A name without an app refers to the app for which
+    /// <paramref name="id"/> was created.
     /// </param>
     /// <param name="payload">Payload of the job. The bytes are copied.</param>
     /// <param name="options">

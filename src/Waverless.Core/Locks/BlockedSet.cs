@@ -4,7 +4,8 @@ using Waverless.Invocations;
 namespace Waverless.Locks;
 
 /// <summary>
-/// A set of blocked invocations. Contains the waiting invocations and all their callers.
+/// The invocations that cannot continue, for deadlock detection: each waiting invocation and all its
+/// direct and indirect callers.
 /// </summary>
 internal sealed class BlockedSet
 {

@@ -29,8 +29,8 @@ internal sealed partial class LockLeases
                 continue;
             }
 
-            // The exchange is a full memory barrier. A lock added at the same time is either seen
-            // by the check below, or starts a new renewal loop.
+            // Interlocked.Exchange is a full memory barrier. If another thread adds a lock right now,
+            // either the check below sees that lock, or the other thread starts a new renewal loop.
             Interlocked.Exchange(ref _renews, 0);
             if (_renewed.IsEmpty || Interlocked.Exchange(ref _renews, 1) != 0)
             {

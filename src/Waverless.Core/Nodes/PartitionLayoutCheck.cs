@@ -100,8 +100,9 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
             }
             catch (StorageException failure)
             {
-                // The other nodes may be starting too. Each node checks its own data, and this
-                // node checks again at its next start.
+                // Only log the failure, because the other nodes may still be starting. Each node
+                // checks its own data, and this node repeats the cluster-wide check at its next
+                // start.
                 Log.DataUnchecked(parts.Loggers.CreateLogger<Node>(), app, failure.Message);
             }
         }
@@ -123,8 +124,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// For an app that is not deployed yet, returns the partition layout with which its data was stored.
-    /// Null if the layout is unknown, because the data was written before layouts were recorded.
+    /// Returns the partition layout of an app's existing data, for an app that is not currently
+    /// deployed. Null if the layout was not recorded and cannot be inferred.
     /// </summary>
     private PartitionLayout? BeforeStart(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)
@@ -161,7 +162,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         }
         catch (StorageException) when (isNew)
         {
-            // Ignore the failed check, because an app that was never deployed usually has no data.
+            // The data could not be read. Accept the version anyway, because an app that was never
+            // deployed usually has no data.
         }
         catch (StorageException failure)
         {
@@ -237,9 +239,9 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the patterns of the keys that an app version uses. Only these keys are checked. All
-    /// other keys stay in their partitions, and a later version can read them with the original
-    /// partition settings.
+    /// Returns the patterns of the keys that an app version uses. Only matching keys are checked.
+    /// Other keys are not lost: they stay in their partitions and become readable again if a later
+    /// version restores the original partition settings.
     /// </summary>
     private static List<KeyPattern> UsedKeys(AppManifest manifest) =>
         [

@@ -9,8 +9,9 @@ namespace Waverless.Runtime;
 /// Names are case-insensitive, and values are parsed with the invariant culture.
 /// </summary>
 /// <remarks>
-/// To read a query parameter or header that is not bound to one of its parameters, a function must
-/// declare <see cref="FunctionBuilder.ReadsQuery"/> or <see cref="FunctionBuilder.ReadsHeader"/>.
+/// A function can read the query parameters and headers that are bound to its method parameters. To
+/// read others, it must declare <see cref="FunctionBuilder.ReadsQuery"/> or
+/// <see cref="FunctionBuilder.ReadsHeader"/>.
 /// </remarks>
 public static class FunctionContextRequestExtensions
 {

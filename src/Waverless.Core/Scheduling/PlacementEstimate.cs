@@ -48,9 +48,9 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Weight in milliseconds of the pseudo-random part of a node's cost. The scheduler multiplies
-    /// this weight by a pseudo-random number per node, and adds the product to that node's cost. This
-    /// breaks ties and makes a stateless app prefer the same nodes each time.
+    /// Scale in milliseconds of a pseudo-random penalty that the scheduler adds to each node's cost.
+    /// The penalty breaks ties between nodes. A stateless app always gets the same ranking of nodes
+    /// from these penalties, so its invocations tend to run on the same nodes.
     /// </summary>
     public float OrderMs { get; }
 
@@ -61,8 +61,8 @@ internal readonly ref struct PlacementEstimate
     public float LeastRunMs => _runMs * _layout.LeastFactor;
 
     /// <summary>
-    /// Returns whether a node both owns the invocation's partition and is scheduling the invocation.
-    /// Such a node schedules all events of the partition itself.
+    /// Returns whether the given node is the scheduling node and also owns the invocation's
+    /// partition.
     /// </summary>
     public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
 
@@ -94,8 +94,8 @@ internal readonly ref struct PlacementEstimate
     }
 
     /// <summary>
-    /// Returns the waiting time according to the node's last report. Short queues have little
-    /// weight, because they have probably changed since the report.
+    /// Estimates the waiting time in milliseconds from the node's last load report. The estimate is
+    /// scaled down if the reported queue was short, because a short queue has probably changed since.
     /// </summary>
     private static float ReportedWaitMs(in NodeView node) =>
         node.Queued == 0

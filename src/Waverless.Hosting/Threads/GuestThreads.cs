@@ -11,12 +11,11 @@ namespace Waverless.Hosting.Threads;
 /// are started on demand and end after an idle timeout.
 /// </summary>
 /// <remarks>
-/// A thread is in one of these states: active (it has a permit), waiting (in a host call), resuming
-/// (its host call has returned and it needs a permit), yielding (it has released its permit to
-/// other work and waits for its next turn) or parked (idle). The thread that wakes another thread
-/// first takes the permit for it, so no permit is free while a thread is resuming or yielding. An
-/// active thread can be a lookout: it was woken for expected work and takes the first work that
-/// arrives.
+/// A thread is active (it has a permit), waiting (in a host call), resuming (its host call has
+/// returned and it needs a permit), yielding (it has released its permit and waits for its next turn)
+/// or parked (idle). A free permit is handed directly to a resuming or yielding thread, so no permit
+/// stays free while such a thread waits. A lookout is an active thread that was woken in advance and
+/// spins until expected work arrives.
 /// </remarks>
 /// <param name="threadsMax">Maximum number of threads.</param>
 /// <param name="permits">Maximum number of threads that compute at the same time.</param>
@@ -57,7 +56,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     public Action? Waking { get; init; }
 
     /// <summary>
-    /// Maximum time that a thread spins after it was woken for work that is expected soon.
+    /// Maximum time that a thread spins while it waits for work that is expected to arrive soon.
     /// </summary>
     public TimeSpan LookoutTime { get; init; } = DefaultLookout;
 
@@ -235,9 +234,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Gives a free permit to a resuming thread. If there is none, the permit goes alternately to
-    /// queued work and to a yielding thread. Returns the thread to wake, or sets
-    /// <paramref name="start"/> if a new thread must be started.
+    /// Assigns a free permit, which allows a thread to run. Threads that have returned from a host
+    /// call come first. Otherwise, queued work and threads that have yielded take turns. Returns the
+    /// thread to wake, or sets <paramref name="start"/> if a new thread must be started.
     /// </summary>
     private ThreadParker? Activate(out bool start)
     {
@@ -269,8 +268,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
             }
         }
 
-        // Give the permit to a thread that has yielded. This also happens if new work is next but no
-        // thread is available to run it.
+        // Either it is not the turn of queued work, or no thread is available to run that work. Let a
+        // thread that has yielded continue instead.
         if (TryTakeYielding(out var yielding))
         {
             _active++;
@@ -282,8 +281,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// <summary>Returns a parked thread, which now has a permit and must be woken.</summary>
     private ThreadParker TakeParked()
     {
-        // The thread that parked last has the warmest caches. The others can reach their idle
-        // timeout.
+        // Reuse the thread that became idle last, because its CPU caches are the warmest. This also
+        // lets the other idle threads time out and end.
         var parking = _parked[^1];
         _parked.RemoveAt(_parked.Count - 1);
         _active++;
@@ -291,9 +290,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Returns whether the next permit goes to new work instead of a yielding thread. The two take
-    /// turns, so that neither delays the other for long. This method changes no state, because it can
-    /// be called several times before a permit is given.
+    /// Returns whether queued work runs next, rather than a thread that has yielded. The two take
+    /// turns, so that neither delays the other for long. This method does not advance the turn,
+    /// because it can be called several times for one decision.
     /// </summary>
     private bool NewWorkIsNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_workHadItsTurn);
@@ -472,9 +471,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
                 }
             }
 
-            // The thread was given a permit just after the timeout, so a wake-up signal is on its
-            // way. Consume the signal now. Otherwise, it would wake the thread from its next sleep
-            // without a permit.
+            // This thread was selected to run just after its wait timed out, so a wake-up signal is
+            // on its way. Consume the signal now. Otherwise, the signal would end the thread's next
+            // sleep although the thread is not allowed to run.
             parking.Wait(Timeout.InfiniteTimeSpan);
         }
 

@@ -40,8 +40,8 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     public static ViewQuery One(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
 
     /// <summary>
-    /// Returns a query that waits until each node has applied a cluster-wide change, and then reads
-    /// the state of the node's triggers.
+    /// Returns a query that makes each node report the state of its triggers. Each node first waits
+    /// for the cluster-wide pause or resume command with revision <paramref name="said"/>.
     /// </summary>
     public static ViewQuery All(ulong said) => ViewQuery.Empty.With(Said, $"{said}");
 

@@ -53,7 +53,9 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
         return null;
     }
 
-    /// <summary>Counts a new deduplication record if it is an idempotency key.</summary>
+    /// <summary>
+    /// Increments the count of idempotency keys if the written record is a new idempotency key.
+    /// </summary>
     public void Wrote(ReadOnlySpan<byte> key)
     {
         if (IdempotencyScope.IsOne(key) && !old.TryGet(KeyArea.System, key, out _))

@@ -55,7 +55,8 @@ internal sealed class FunctionRegistry
     }
 
     /// <summary>
-    /// Advances a function's cursor for ready events with the priority of <paramref name="position"/>.
+    /// Advances the cursor at which reads of a function's ready events start. A function has one
+    /// cursor per priority, and <paramref name="position"/> determines which cursor moves.
     /// </summary>
     public void MoveCursor(
         RecordBatch batch,

@@ -76,9 +76,9 @@ internal sealed class ChangeFeed(EngineContext context, Partition partition)
         var last = partition.Progress.Last;
         using var log = KeyspaceScan.OpenChangeLog(context.Keyspace, partition.Keys, after);
 
-        // Progress.Floor is the revision up to which the change log is trimmed. It is raised before
-        // records are deleted. If this check passes, the snapshot opened above therefore contains all
-        // records after the requested revision.
+        // Check for trimming only after the log's snapshot is open. Trimming raises Progress.Floor
+        // before it deletes the records up to that revision. So if the check passes, the snapshot
+        // contains all records after the requested revision.
         if (after < partition.Progress.Floor)
         {
             throw new StorageException(

@@ -19,10 +19,10 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
     private const int Bytes = 2 * sizeof(uint);
 
     /// <summary>
-    /// Reads the record of the partition numbers that a store has issued. Earlier Waverless versions
-    /// did not write this record. If the record is missing, it is created from the highest number in
-    /// the store's files. If the store was part of a cluster, all numbers up to that one are marked
-    /// as possibly reused.
+    /// Reads the record of the partition numbers that a store has issued. Stores of earlier Waverless
+    /// versions lack this record, so it is created from the highest partition number in their files.
+    /// If such a store was part of a cluster, all its partition numbers are marked as possibly
+    /// reused.
     /// </summary>
     /// <param name="keyspace">The store.</param>
     /// <param name="highestInFiles">

@@ -4,10 +4,11 @@ using Waverless.Storage.Logs;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Runs the commits of one partition one after another. If the partition is idle, a commit runs on
-/// the caller's thread and completes synchronously. Otherwise it joins the next group, which one
-/// thread applies and writes. If commits are synced to disk, only WebAssembly guests and workflows
-/// commit synchronously, because other callers can do other work while they wait. Thread-safe.
+/// Runs the commits of one partition one after another. If the partition is idle, a commit runs
+/// synchronously on the caller's thread. Otherwise, the commit is queued, and one thread writes the
+/// queued commits as a group. Commits to a shared log are always queued. Commits that must be synced
+/// to disk are also queued, unless the caller may block (a WebAssembly guest or a workflow).
+/// Thread-safe.
 /// </summary>
 internal sealed class PartitionSequencer(Partition partition, EngineContext context)
     : IThreadPoolWorkItem
@@ -142,7 +143,8 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
 
     private CommitResult CommitInline(Commit commit)
     {
-        // Let another WebAssembly guest run while this thread waits for the disk.
+        // Syncing to disk blocks this thread. If the caller is a WebAssembly guest, report the wait
+        // to its thread pool, so that another guest can run in the meantime.
         var threads = context.Sync ? commit.GuestThreads : null;
         threads?.BeginWait();
         try

@@ -4,10 +4,10 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Keyspaces;
 
 /// <summary>
-/// Decides which reads can ignore the range deletions of RocksDB, which saves about 0.1 µs per
-/// read. Range deletions are used in the change log, in the records of accepted events, and when a
-/// whole partition is deleted. They never cover values or events of an existing partition, unless
-/// its number was used by an earlier partition.
+/// Decides which reads can skip RocksDB's check for range deletions. Skipping saves about 0.1 µs per
+/// read. Range deletions remove only change log records, records of accepted events, and whole
+/// partitions. They can therefore cover a partition's values or events only if a deleted partition
+/// had the same partition number.
 /// </summary>
 internal static class RangeDeletions
 {

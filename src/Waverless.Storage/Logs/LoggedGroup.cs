@@ -50,8 +50,8 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 
     /// <summary>
-    /// Reports the result of each applied commit before the shared log has confirmed the group. Only
-    /// commits whose callers have requested an early result are affected.
+    /// Reports the results of applied commits to the callers that asked for an early result, without
+    /// waiting for the shared log to confirm the commits.
     /// </summary>
     public void AnswerEarly()
     {

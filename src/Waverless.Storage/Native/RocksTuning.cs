@@ -15,11 +15,11 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     private const long KeptByAllocatorMax = 32 * Mebibyte;
 
     /// <summary>
-    /// Size in bytes of the blocks in which a write buffer allocates memory. 0 selects RocksDB's
-    /// default of 1 MiB. Large blocks save memory, because the C allocator returns them to the system
-    /// after each flush. The allocator keeps small blocks, up to the size of a write buffer per
-    /// thread. The block size is 5/8 of the buffer size, so that a buffer needs two blocks and leaves
-    /// little of them unused.
+    /// Size in bytes of the memory blocks that a write buffer allocates. Large blocks save memory,
+    /// because the C allocator returns them to the operating system after a flush, whereas it keeps
+    /// small blocks. The size is 5/8 of the write buffer, so two blocks hold a full buffer with
+    /// little waste. If blocks of that size are too small to be returned, the value is 0, which
+    /// selects RocksDB's default of 1 MiB.
     /// </summary>
     public long ArenaBlockBytes =>
         WriteBufferBytes * 5 / 8 is > KeptByAllocatorMax and var bytes ? bytes : 0;

@@ -21,8 +21,8 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
         "Expected 'key' with the key in UTF-8, or 'keyBase64' if the key is not text.";
 
     /// <summary>
-    /// Whether the request names a partition that differs from the one that the current manifest
-    /// assigns to the key. The key may have been written there under an earlier manifest.
+    /// Whether the request names a partition to which the key does not belong under the current
+    /// manifest. The key may have been written to that partition under an earlier manifest.
     /// </summary>
     public bool IsElsewhere { get; private init; }
 

@@ -15,8 +15,8 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     private static readonly TimeSpan ShowEvery = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Maximum time for which log lines are held back. The delay lets the log omit lines that a later
-    /// failure message repeats.
+    /// Maximum time for which log lines are held back before they are printed. If a failure message
+    /// quotes a line during this time, the line is not printed separately.
     /// </summary>
     private static readonly TimeSpan HoldMax = TimeSpan.FromSeconds(1);
 
@@ -69,9 +69,8 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     public void Show() => Show(isLast: true);
 
     /// <summary>
-    /// Delays the entries of an app while it is reloaded, until the returned object is disposed. A
-    /// process writes its last lines before the failure is known, but the failure should be printed
-    /// first.
+    /// Holds back an app's log entries until the returned object is disposed. Used during a reload:
+    /// if the app's process fails, the failure message is printed before the process's last output.
     /// </summary>
     public IDisposable Hold(string app)
     {
@@ -127,7 +126,9 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
         }
     }
 
-    /// <summary>Removes lines that the failure message already contains.</summary>
+    /// <summary>
+    /// Removes pending log lines that are quoted in the given failure message.
+    /// </summary>
     private void RemoveQuoted(LogEntry failure)
     {
         var quoted = failure.Text.Split('\n').Skip(1).Select(line => line.Trim()).ToHashSet();

@@ -22,8 +22,8 @@ internal sealed class Suspicion
     public TimeSpan High { get; }
 
     /// <summary>
-    /// Time at which the suspected member is marked as out. The time moves earlier when more nodes
-    /// suspect the member.
+    /// Time at which the suspected member is declared failed. The more nodes suspect the member, the
+    /// earlier this time is.
     /// </summary>
     public TimeSpan Ends
     {

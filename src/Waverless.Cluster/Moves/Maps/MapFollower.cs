@@ -38,7 +38,8 @@ internal sealed class MapFollower(
     >.Empty;
     private ulong _greeting;
 
-    // Epoch of the placement map that the last check found in the cluster's metadata.
+    // Epoch of the placement map that the previous call of HasLostChangesAsync read from the
+    // metadata.
     private ulong _looked;
     private long _counted = time.GetTimestamp();
 
@@ -100,9 +101,9 @@ internal sealed class MapFollower(
         );
 
     /// <summary>
-    /// Runs the periodic checks. Increments a counter that is kept in both the node's store and the
-    /// metadata, so that an outdated copy of the store can be detected. If the metadata has lost
-    /// changes, restarts all loops that watch the metadata.
+    /// Does two periodic tasks. First, increments the node's start counter, which is used to detect
+    /// an outdated copy of the node's store. Second, restarts all loops that watch the cluster's
+    /// metadata if this node is out of sync with that metadata.
     /// </summary>
     public async Task CheckAsync(CancellationToken ct)
     {
@@ -127,8 +128,9 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Returns whether this node has missed changes to the cluster's metadata. True if the metadata
-    /// was rolled back, or if the node still lacks the placement map that the previous check found.
+    /// Returns whether this node is out of sync with the cluster's metadata. True if the metadata was
+    /// rolled back, or if the node still has not received a placement map that was already in the
+    /// metadata during the previous call.
     /// </summary>
     private async Task<bool> HasLostChangesAsync(CancellationToken ct)
     {
@@ -222,9 +224,10 @@ internal sealed class MapFollower(
             return;
         }
 
-        // Determine whether this node has been in service before. A placement map that was missing at
-        // startup means one of two things. Either the cluster is new, and so is this node, or the map
-        // was lost, and this node is assumed to have been in service.
+        // Determine whether this node has been in service before. Normally, its earlier registration
+        // shows this. If the metadata had no placement map at startup, there are two cases: in a new
+        // cluster, this node is new too; in a cluster that lost its map, assume that the node was in
+        // service.
         var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -265,9 +268,10 @@ internal sealed class MapFollower(
     {
         if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
         {
-            // The two placement maps have different history ids, so their epochs cannot be compared.
-            // Adopting the new map is safe: either this node does not serve its old data, or the host
-            // has accepted the loss of that data.
+            // The new placement map is not a successor of this node's map, so their epochs cannot be
+            // compared. Replacing the map is safe, because EnterAsync has already checked this node's
+            // store. If data is missing, the node either serves no data or is configured to accept
+            // the loss.
             homes.Adopt(map);
         }
 

@@ -50,7 +50,8 @@ internal sealed class CascadeRegistry(
             cascade
         );
 
-        // Task.WaitAsync would continue on the thread pool and not on the node's scheduler.
+        // Cancellation uses the callback above instead of Task.WaitAsync, which would continue on the
+        // thread pool and not on the node's scheduler.
         await cascade.Answered;
     }
 

@@ -39,8 +39,8 @@ internal sealed class CompletionBuffer(
     public int Count => Volatile.Read(ref _waiting).Count + Volatile.Read(ref _cursorCount);
 
     /// <summary>
-    /// Makes the next commit store the read cursor of a lane. The cursor points to the first event that
-    /// is ready to run, so later reads skip the deleted records before that event.
+    /// Makes the next commit save the position of a function's first ready event. Later reads start
+    /// at that position and skip the deleted records before it.
     /// </summary>
     public void AddCursor(FunctionLane lane)
     {
@@ -109,8 +109,8 @@ internal sealed class CompletionBuffer(
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        // The read cursors do not advance past the events completed in this commit, because the commit
-        // can still fail.
+        // Save the positions at which later reads of events start. These positions do not skip the
+        // events that this commit completes, because the commit can still fail.
         foreach (var lane in cursors)
         {
             lane.AddCursors(commit);

@@ -14,8 +14,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     private const int PageMax = 256;
 
     /// <summary>
-    /// Size in bytes at which no more events are added to a commit. If a page of events exceeds
-    /// this size, later pages contain fewer events.
+    /// Size in bytes at which a commit to the target partition is full. If a page that is read from
+    /// the outbox exceeds this size, the next page is read with fewer events.
     /// </summary>
     private const int CommitBytesMax = 4 * 1024 * 1024;
 
@@ -131,8 +131,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
             if (isDelayed && !isBounded)
             {
-                // Delayed messages that exceed the target partition's limit stay in this outbox, in
-                // order.
+                // Make the commit fail if the target partition would have too many delayed messages.
+                // The messages then stay in this outbox and keep their order.
                 accept.DeferredMax(parts.Deferred.For(isRoot: false), isReserve: true);
                 isBounded = true;
             }

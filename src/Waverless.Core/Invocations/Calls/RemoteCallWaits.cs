@@ -41,8 +41,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     }
 
     /// <summary>
-    /// Searches the call chain of a remote caller for the innermost invocation that runs on this node
-    /// and waits for a remote call. Null if there is none.
+    /// Finds an invocation on this node that indirectly made a call which has arrived from another
+    /// node. Returns the innermost such invocation that is still waiting, or null if there is none.
     /// </summary>
     public Invocation? FindBehind(in Caller caller)
     {

@@ -18,8 +18,9 @@ internal sealed class WindowSavepoint(EventWindow window)
     private int _event = EventWindow.Common;
 
     /// <summary>
-    /// Prepares for a batch of writes. Returns false if the batch belongs to a failed event and
-    /// must be ignored.
+    /// Called before the function adds writes. Sets the savepoint if these are the first writes for
+    /// the current event. Returns false if that event has failed, in which case the writes must be
+    /// ignored.
     /// </summary>
     public bool Begin(Commit commit, int messages)
     {

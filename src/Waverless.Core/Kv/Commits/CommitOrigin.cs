@@ -37,8 +37,8 @@ internal readonly record struct CommitOrigin(
     public bool IsRoot => Function is null;
 
     /// <summary>
-    /// Whether the commit belongs to a transaction. The conditions of such a commit check that the
-    /// data read by the transaction is unchanged, and they rarely fail.
+    /// Whether the commit belongs to a transaction. Such a commit is likely to succeed, because its
+    /// conditions only check that the data read by the transaction is unchanged.
     /// </summary>
     public bool IsTransaction { get; init; }
 

@@ -66,7 +66,8 @@ internal sealed class WorkflowRecords(string function, string id)
     /// <exception cref="InvocationRefusedException">The history is damaged.</exception>
     public async ValueTask<List<HistoryItem>> LoadAsync(RecordReader store, CancellationToken ct)
     {
-        // Most histories have one record, and two reads of a key are faster than a scan.
+        // Most histories consist of a single record. Read records 0 and 1 by key, which is faster
+        // than a scan, and scan only if record 1 exists.
         var history = new List<HistoryItem>();
         if (await store.ReadRecordAsync(KeyOf(0), ct) is not { } first)
         {
