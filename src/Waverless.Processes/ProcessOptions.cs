@@ -64,10 +64,11 @@ public sealed class ProcessOptions
     public double CpusMax { get; set; }
 
     /// <summary>
-    /// Whether a checkpoint of an idle process is written to disk, from which later processes of
-    /// the app are restored instead of being started. This requires CRIU or a JDK with CRaC, and an
-    /// app that supports checkpoints. The checkpoint contains the memory of the process, including
-    /// secrets. It stays in the node's data folder until the app version is replaced or removed.
+    /// Whether the node writes a checkpoint of an idle process to disk. Later processes of the app
+    /// are then restored from the checkpoint instead of being started. This requires CRIU or a JDK
+    /// with CRaC, and an app that supports checkpoints. The checkpoint contains the memory of the
+    /// process, including secrets. It stays in the node's data folder until the app version is
+    /// replaced or removed.
     /// </summary>
     /// <value>Default: false.</value>
     public bool Checkpoints { get; set; }

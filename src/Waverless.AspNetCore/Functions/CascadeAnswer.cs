@@ -10,16 +10,17 @@ using Waverless.Events;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Writes the response to <c>?wait=cascade</c>: status 200 and the counts if the cascade has
-/// finished, or status 202 and the counts so far if the deadline passed first.
+/// Writes the response to a request with <c>?wait=cascade</c>. The response reports on the cascade,
+/// which consists of all events that the call has caused. The status is 200 if the cascade has
+/// finished, or 202 if the deadline passed first.
 /// </summary>
 internal static class CascadeAnswer
 {
     private const int DepthMax = 64;
 
     /// <summary>
-    /// Headers that describe the body of the function's response. That body is only one part of the
-    /// cascade response.
+    /// Headers that describe the body of the function's response. They are removed, because that body
+    /// is wrapped in a JSON object.
     /// </summary>
     private static readonly string[] _ofBody =
     [

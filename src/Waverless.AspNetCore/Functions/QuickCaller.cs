@@ -5,9 +5,9 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Provides a reusable cancellation token for HTTP calls. Most calls end immediately, and using the web
-/// server's token would cost an allocation for each request. The reusable token is also cancelled when
-/// a stopping host no longer waits for running calls.
+/// Provides a reusable cancellation token for HTTP calls. This avoids the allocation that the web
+/// server's token costs for each request. After <see cref="Follow"/> has been called, the token is
+/// cancelled when the client disconnects, or when a stopping host no longer waits for running calls.
 /// </summary>
 [SuppressMessage(
     "Design",

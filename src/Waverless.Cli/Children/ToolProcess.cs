@@ -15,8 +15,8 @@ internal sealed class ToolProcess : IAsyncDisposable
     private ToolProcess(Process process)
     {
         _process = process;
-        // Called once and stored, because each call would register another wait for the end of the
-        // process.
+        // Store the task, because each call of WaitForExitAsync would register another wait for the
+        // end of the process.
         Exited = process.WaitForExitAsync();
     }
 

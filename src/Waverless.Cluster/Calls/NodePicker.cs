@@ -75,8 +75,8 @@ internal sealed class NodePicker(
     }
 
     /// <summary>
-    /// Selects a node by hash. All nodes get the same result for the same invocation while the
-    /// selected node is available.
+    /// Selects one of the allowed nodes by the hash of the request. The result is the same on every
+    /// node that has the same list of allowed nodes.
     /// </summary>
     public static NodeId Draw(in SchedulingRequest request, ClusterSnapshot allowed)
     {

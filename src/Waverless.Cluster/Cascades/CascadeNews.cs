@@ -8,9 +8,9 @@ using Kind = Waverless.Cluster.Messages.Wire.CascadeNews.Types.Item.Types.Kind;
 namespace Waverless.Cluster.Cascades;
 
 /// <summary>
-/// Sends updates about cascades to the nodes on which callers wait for those cascades. A message
-/// contains many updates, and is repeated until the receiver acknowledges it. If the receiver does
-/// not respond, the updates are dropped, because the callers on a failed node no longer wait.
+/// Reports the progress of a cascade (all events that one call has caused) to the node where the
+/// caller waits. Updates are sent in batches. A batch is dropped after <see cref="TriesMax"/> failed
+/// attempts, because a node that has failed has no waiting callers.
 /// </summary>
 internal sealed class CascadeNews(
     PeerClient peers,

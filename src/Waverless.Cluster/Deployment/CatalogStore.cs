@@ -102,8 +102,9 @@ internal sealed class CatalogStore(IKvStore store)
     }
 
     /// <summary>
-    /// Stores a package in pieces where all nodes can read it. The package's length is written after
-    /// the last piece. The deployment counts as unfinished until <see cref="SettleAsync"/> is called.
+    /// Stores a package in the cluster's metadata, where all nodes can read it. The package is
+    /// written in pieces, and its length is written last. The deployment counts as unfinished until
+    /// <see cref="SettleAsync"/> is called.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<Upload> StoreAsync(

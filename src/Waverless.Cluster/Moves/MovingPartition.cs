@@ -25,7 +25,10 @@ internal sealed class MovingPartition(PartitionId id, IPartitionExport export) :
     /// <summary>Number of bytes sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Returns the next chunk of the initial state, or null if there are no more chunks.</summary>
+    /// <summary>
+    /// Returns the next chunk of the records that existed when the move began, or null if there are
+    /// no more.
+    /// </summary>
     public ImportChunk? Next() => Read(export.ReadNext(_records, MoveLimits.ChunkBytes));
 
     /// <summary>Returns the next chunk of changed records, or null if there are none.</summary>

@@ -3,9 +3,10 @@ using System.Collections.Immutable;
 namespace Waverless.Functions;
 
 /// <summary>
-/// Starts the function when an event of another function has failed permanently. The function's message
-/// is enqueued in the commit that creates the dead letter. The payload describes the failure as JSON.
-/// Read the payload with <see cref="Runtime.FunctionContextFailureExtensions.GetFailedEvent"/>.
+/// Starts the function when an event of another function has failed permanently. The commit that
+/// creates the dead letter also enqueues a message to this function. The message's payload describes
+/// the failure as JSON. Read the payload with
+/// <see cref="Runtime.FunctionContextFailureExtensions.GetFailedEvent"/>.
 /// </summary>
 /// <param name="functions">
 /// Functions whose failures start this function, as <c>app/function</c> or as names within the same

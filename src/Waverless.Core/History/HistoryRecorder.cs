@@ -25,9 +25,8 @@ internal sealed class HistoryRecorder(
     public HistoryId IdOf(ulong number) => new(node, _boot, number);
 
     /// <summary>
-    /// Creates a span for an invocation when tracing is disabled. The history needs the span to link
-    /// the invocation to the invocations that it caused. Starts a new trace if the invocation has
-    /// none.
+    /// Creates a span for an invocation when tracing is disabled. The history uses spans to find out
+    /// which invocation caused another. Starts a new trace if the invocation does not belong to one.
     /// </summary>
     public TraceRef TraceOf(Invocation call)
     {

@@ -2,7 +2,7 @@ using Waverless.Kv.Logs;
 
 namespace Waverless.Invocations;
 
-/// <summary>Implemented by hosts that can commit a function's database transaction.</summary>
+/// <summary>An invocation host that can commit a function's database transaction.</summary>
 internal interface ITransactionHost
 {
     /// <summary>Whether the function has requested a database transaction before.</summary>

@@ -160,8 +160,8 @@ internal sealed partial class LockLeases
         );
         try
         {
-            // Await this task without a wrapper, so that the invocation continues on its own
-            // scheduler and not on the thread pool.
+            // Await the task directly. With Task.WaitAsync, the invocation would continue on the
+            // thread pool instead of its own scheduler.
             await holder.Turn;
         }
         catch (OperationCanceledException)

@@ -65,9 +65,10 @@ public sealed class FunctionEvent
     public string? Failure => _window?.FailureOf(this);
 
     /// <summary>
-    /// Marks this event as failed in a function with <c>batch</c>. Writes made for the event are
-    /// discarded, and the event is retried according to the function's retry settings. Later events
-    /// with the same key in the batch are retried after it. Other events are not affected.
+    /// Marks this event as failed. Only for functions that declare <c>batch</c>. Writes made for the
+    /// event are discarded, and the event is retried according to the function's retry settings.
+    /// Later events in the batch that have the same key are retried after this event. Other events
+    /// are not affected.
     /// </summary>
     /// <param name="reason">What failed and what was expected.</param>
     /// <exception cref="InvalidOperationException">

@@ -3,7 +3,7 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Runtime;
 
 /// <summary>
-/// A runtime that keeps waiting for event-triggered functions after their deadline has passed.
+/// A runtime that tracks event-triggered functions that are still running after their deadline.
 /// </summary>
 internal interface IOverdueSource
 {

@@ -60,13 +60,14 @@ internal static class Straw2
 
     /// <summary>
     /// Returns a node's score for a key, in units of 2^-56. The score is -ln(u) / weight, where u is
-    /// a hash of the key and the node in (0, 1]. The node with the lowest score is selected. The
-    /// score is infinite if the node cannot be selected.
+    /// the hash of the key and the node, scaled to the range (0, 1]. The node with the lowest score
+    /// is selected. The score is infinite if the node cannot be selected.
     /// </summary>
     public static double Draw(ulong key, uint node, double weight) => Draw(Hash(key, node), weight);
 
     /// <summary>
-    /// Returns a node's score for a key, given the precomputed <see cref="Hash"/> of both.
+    /// Returns a node's score for a key. <paramref name="hash"/> is the result of <see cref="Hash"/>
+    /// for that key and node.
     /// </summary>
     public static double Draw(ulong hash, double weight) =>
         weight > 0 && double.IsFinite(weight)

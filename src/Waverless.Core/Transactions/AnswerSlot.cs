@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Specifies where the result of a call is stored. If the called function commits to the same
-/// partition, the result is part of that commit. After a crash, the store then has either both the
-/// function's writes and the result, or neither.
+/// Specifies the partition and the key under which the result of a call is stored. If the called
+/// function commits to this partition, its commit includes the result. After a crash, the store then
+/// has either both the function's writes and the result, or neither.
 /// </summary>
 internal sealed class AnswerSlot(PartitionId partition, byte[] key, byte[] hash, long deadlineMs)
 {

@@ -7,10 +7,10 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Records the calls of an atomic function to other functions, in order. If the same invocation
-/// runs again, it gets the recorded results and does not repeat the calls. If an event started the
-/// function, the records are also in the store and survive a restart. Thread-safe, because calls
-/// may run in parallel.
+/// Records, in order, the calls that an atomic function makes to other functions. If the same
+/// invocation runs again, it gets the recorded results and does not repeat the calls. If a single
+/// event started the function, the records are also written to the store and survive a restart.
+/// Thread-safe, because calls may run in parallel.
 /// </summary>
 internal sealed class CallLog(Invocation caller)
 {
@@ -32,7 +32,7 @@ internal sealed class CallLog(Invocation caller)
     /// </summary>
     public bool HasStored => Volatile.Read(ref _stored) > 0;
 
-    /// <summary>Starts a new run, whose calls are numbered from the beginning.</summary>
+    /// <summary>Resets the call counter to 0, so that the invocation can run again.</summary>
     public void Rewind() => _next = 0;
 
     /// <summary>Returns the number of the next call.</summary>

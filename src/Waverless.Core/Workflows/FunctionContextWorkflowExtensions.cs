@@ -119,8 +119,8 @@ public static class FunctionContextWorkflowExtensions
         var batch = new KvBatch();
         if (message.Options.Delay > TimeSpan.Zero)
         {
-            // Creates the workflow's status now, without the delay, because a workflow without a status
-            // cannot receive events or cancellations.
+            // The start is delayed, but a workflow needs a status to receive events and
+            // cancellations. Send an additional message that creates the status immediately.
             var announce = new WorkflowInput(WorkflowInputKind.Announce);
             batch.Add(
                 message with

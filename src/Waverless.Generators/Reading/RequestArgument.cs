@@ -5,8 +5,8 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Generators.Reading;
 
 /// <summary>
-/// Creates arguments whose values come from the route of a request, or from the part of the request
-/// that an attribute of ASP.NET Core names.
+/// Creates the arguments for parameters that are bound to a route value, a query parameter or a
+/// header of an HTTP request.
 /// </summary>
 internal sealed class RequestArgument
 {
@@ -98,9 +98,9 @@ internal sealed class RequestArgument
     }
 
     /// <summary>
-    /// Returns the start of the C# call with which a generated client adds a header or query
-    /// parameter. Clients send route values as query parameters, because a function that is called
-    /// without a route reads its route values from the query string.
+    /// Returns the start of the C# call that adds a parameter to a generated client's request, for
+    /// example <c>Header("name"</c>. Route values are sent as query parameters, because a function
+    /// that is called without a route reads them from the query string.
     /// </summary>
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";

@@ -95,8 +95,9 @@ internal sealed class WorkflowCode
         _runs.TryGetValue(node, out var callees) ? callees : [];
 
     /// <summary>
-    /// If a function is workflow code regardless of its callers, returns the name of its workflow
-    /// context variable. Otherwise, returns null.
+    /// Returns the name of the workflow context that a function uses. The context is either a
+    /// parameter of the function, or a captured variable on which a lambda or local function calls a
+    /// method such as <c>Step</c>. Returns null if there is no such context.
     /// </summary>
     private string? ContextNameOf(ISymbol function)
     {
@@ -180,8 +181,10 @@ internal sealed class WorkflowCode
     }
 
     /// <summary>
-    /// Records the code that invokes a delegate. A delegate counts as neither workflow code nor step
-    /// code if it is stored, returned, or passed to a method that could forward it to <c>Step</c>.
+    /// Classifies a delegate by how it is used. A delegate that is passed to <c>Step</c> is step
+    /// code. Otherwise, the delegate is added to the call graph under the function that runs it or
+    /// the local variable that holds it. If the caller is unknown, for example because the delegate
+    /// is returned or stored in a field, nothing is recorded.
     /// </summary>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {

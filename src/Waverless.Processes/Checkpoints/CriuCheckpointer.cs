@@ -20,10 +20,10 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     private static readonly string? _unshare = SystemProgram.Find("unshare");
 
     /// <summary>
-    /// Options that make the JVM map its shared classes at the default address. At a random address,
-    /// the JVM would copy the classes, which adds 7 MB to the checkpoint. A random address has no
-    /// benefit here, because all restored processes would share it. The first option makes older JVMs
-    /// ignore unknown options.
+    /// Options that make the JVM map its class data sharing (CDS) archive at the default address. At
+    /// a random address, the JVM would copy the archived classes, which adds 7 MB to the checkpoint.
+    /// Address randomization has no benefit here, because all restored processes would have the same
+    /// address. The first option makes older JVMs ignore unknown options.
     /// </summary>
     private static readonly string[] _java =
     [

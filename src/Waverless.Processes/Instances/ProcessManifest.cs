@@ -5,7 +5,8 @@ using Waverless.Processes.Wire;
 namespace Waverless.Processes.Instances;
 
 /// <summary>
-/// Reads the settings of a manifest that apply to the whole process, which all functions share.
+/// Reads the process-wide settings from an app's manifest. All functions of the app run in the same
+/// process.
 /// </summary>
 internal static class ProcessManifest
 {
@@ -23,7 +24,9 @@ internal static class ProcessManifest
     public static IEnumerable<KeyValuePair<string, string>> Variables(AppManifest manifest) =>
         Common(manifest, function => function.Env);
 
-    /// <summary>Returns the settings that have the same value in all functions.</summary>
+    /// <summary>
+    /// Returns the configuration entries that all functions of the app declare with the same value.
+    /// </summary>
     public static IEnumerable<Setting> Settings(AppManifest manifest) =>
         Common(manifest, function => function.Config)
             .Select(setting => new Setting { Name = setting.Key, Value = setting.Value });

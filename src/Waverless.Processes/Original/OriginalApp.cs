@@ -5,8 +5,9 @@ using Waverless.Runtime;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// A loaded app that uses the library of the original Waverless. The app's writes are committed
-/// immediately. The time at which a call started is added to the call's response. Thread-safe.
+/// A loaded app that uses the client library of the original Waverless. The app's writes are
+/// committed immediately. This class adds the start time of each successful call to the response
+/// body. Thread-safe.
 /// </summary>
 /// <param name="app">App that runs the process.</param>
 /// <param name="time">Clock of the node.</param>

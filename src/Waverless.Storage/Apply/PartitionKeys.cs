@@ -5,9 +5,9 @@ using Waverless.Kv;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Builds the record keys of one partition: 4 bytes partition number, 1 byte
-/// <see cref="KeySpace"/>, then the fields by which the records are ordered. Numbers in keys are
-/// big-endian, so that byte order equals numeric order.
+/// Builds the record keys of one partition. A key consists of the partition number (4 bytes), the
+/// <see cref="KeySpace"/> (1 byte), and the fields by which the records are ordered. Numbers in keys
+/// are big-endian, so that byte order equals numeric order.
 /// </summary>
 /// <param name="number">
 /// Number of the partition on this node, not the partition number within the app.
@@ -78,7 +78,8 @@ internal readonly struct PartitionKeys(uint number)
         PrefixBytes + 1 + function.Length;
 
     /// <summary>
-    /// Writes the key of the record that marks a function as having had events in the given state.
+    /// Writes the key of an entry in the function registry. The entry shows that a function has had
+    /// events in the given state.
     /// </summary>
     public void Function(Span<byte> to, EventState state, ReadOnlySpan<byte> function)
     {
@@ -137,9 +138,9 @@ internal readonly struct PartitionKeys(uint number)
         );
 
     /// <summary>
-    /// Returns the position under which an event is stored. The due time is kept only in the states
-    /// <c>Due</c> and <c>Delayed</c>. In the outbox, the priority is also cleared, so that events are
-    /// in order of creation.
+    /// Returns the position under which an event is stored. The due time is set to 0 unless the state
+    /// is <c>Due</c> or <c>Delayed</c>. For the state <c>Outbox</c>, the priority is also set to 0,
+    /// so that outbox events are sorted in order of creation.
     /// </summary>
     public static EventPosition Canonical(EventState state, EventPosition position) =>
         state switch

@@ -162,8 +162,9 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// Applies the commits of a group, starting at an index, until a commit needs a new batch.
-    /// Returns the index of the first commit that was not applied.
+    /// Applies commits from <paramref name="group"/>, starting at index <paramref name="first"/>.
+    /// Stops at the first commit that must be written in a separate write batch. Returns the index of
+    /// the first commit that was not applied.
     /// </summary>
     private int Apply(List<PendingCommit> group, int first)
     {
@@ -206,8 +207,8 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// If a batch could not be written, replaces the results of its commits with that failure.
-    /// Otherwise, reports the applied commits to the engine's commit listener.
+    /// Handles the outcome of writing a batch of commits. If the write failed, marks the commits as
+    /// failed. Otherwise, reports the applied commits to the engine's commit listener.
     /// </summary>
     private void Decide(
         List<PendingCommit> group,

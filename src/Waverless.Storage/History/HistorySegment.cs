@@ -8,8 +8,8 @@ using Waverless.History;
 namespace Waverless.Storage.History;
 
 /// <summary>
-/// One file of the history ring: 8 bytes for the format, 8 bytes for the creation time, then
-/// records. Supports one writer and any number of concurrent readers.
+/// One file of the invocation history. The file contains a format marker (8 bytes), the creation time
+/// (8 bytes) and the records. Supports one writer and any number of concurrent readers.
 /// </summary>
 /// <param name="folder">Folder of the file.</param>
 /// <param name="number">Number of the file, one higher than that of the previous file.</param>
@@ -211,8 +211,8 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
     public void Delete() => File.Delete(_path);
 
     /// <summary>
-    /// Returns the offset at which the first record starts, followed by the end offset of each
-    /// record.
+    /// Returns the offsets of the record boundaries. Record <c>i</c> starts at element <c>i</c> of
+    /// the list and ends at element <c>i + 1</c>.
     /// </summary>
     private static List<int> EndsOf(ReadOnlySpan<byte> read)
     {

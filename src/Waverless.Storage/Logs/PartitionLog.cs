@@ -40,8 +40,8 @@ internal sealed class PartitionLog
     public bool KeepsScheduler => _source.KeepsScheduler;
 
     /// <summary>
-    /// Outcome for a group of commits that wrote nothing. The commits are rejected if the local
-    /// copy of the partition may be outdated.
+    /// Outcome to report for a group of commits that made no changes. It is success, unless the local
+    /// copy of the partition may be outdated. In that case, the commits are rejected.
     /// </summary>
     public WriteOutcome ReadOutcome => _source.MayRead() ? WriteOutcome.Written : Unavailable();
 
@@ -138,7 +138,10 @@ internal sealed class PartitionLog
             ),
         };
 
-    /// <summary>Records the keys of a batch that the log has confirmed.</summary>
+    /// <summary>
+    /// Marks the keys of a batch as changed, for the next checkpoint. Called after the shared log has
+    /// confirmed the batch.
+    /// </summary>
     public void Note(ReadOnlyMemory<byte> records) => _checkpoint.Note(records.Span);
 
     /// <summary>Starts a checkpoint if enough was written since the last one.</summary>

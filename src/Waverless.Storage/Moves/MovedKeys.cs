@@ -5,8 +5,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Moves;
 
 /// <summary>
-/// Converts keys of a partition between their form in a store, which starts with the partition's
-/// number, and their form during a move, which does not.
+/// Helper methods for the keys of a partition that moves between nodes. In the store, each key starts
+/// with the partition number. During a move, keys are sent without that prefix.
 /// </summary>
 internal static class MovedKeys
 {
@@ -14,8 +14,8 @@ internal static class MovedKeys
     public const int NumberBytes = sizeof(uint);
 
     /// <summary>
-    /// Returns whether a key, given without its partition number, can be partition data rather than
-    /// node data.
+    /// Returns whether a key is in a key space for partition data. False for the node's metadata and
+    /// for unknown key spaces. The key must not include the partition number.
     /// </summary>
     public static bool IsOfPartition(ReadOnlySpan<byte> rest) =>
         rest.Length > 0 && rest[0] is > (byte)KeySpace.Meta and <= (byte)KeySpace.Deferred;

@@ -20,8 +20,8 @@ internal static class RocksOptions
 
     /// <summary>
     /// Recovery mode that replays the write-ahead log up to the first damaged record. A killed
-    /// process may leave such a record at the end of the log. If later records exist and changes
-    /// before them are missing, the database does not open.
+    /// process may leave a damaged record at the end of the log. The database does not open if the
+    /// damage leaves a gap, that is, if later changes are stored but earlier ones are missing.
     /// </summary>
     private const int PointInTime = 2;
 

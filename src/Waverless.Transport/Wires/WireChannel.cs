@@ -33,8 +33,8 @@ internal abstract class WireChannel
     public abstract ValueTask EndWritesAsync();
 
     /// <summary>
-    /// Returns the error code for a failed read or write. If the channel was reset, this can be the
-    /// other node's reason.
+    /// Returns the error code for a failed read or write. If the other node has reset the channel,
+    /// the result can be the error code that the other node sent.
     /// </summary>
     public virtual TransportErrorCode CodeOf(Exception failure) =>
         (failure as WireException)?.Code ?? TransportErrorCode.ConnectionLost;

@@ -4,9 +4,9 @@ using Waverless.Wasm.Instances;
 namespace Waverless.Wasm.Original;
 
 /// <summary>
-/// Stores the values that the batches of an invocation have read, so that the guest can fetch them.
-/// If their size exceeds <see cref="BytesMax"/>, the next batch deletes the values of all earlier
-/// batches.
+/// Stores the values that an invocation has read in key-value batches, so that the WebAssembly module
+/// can fetch them. If the values exceed <see cref="BytesMax"/> in total, they are all deleted when
+/// the next batch starts.
 /// </summary>
 internal sealed class BatchResults
 {

@@ -78,7 +78,8 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
             seen = now.Number;
         }
 
-        // Only the owner of the partition can return the incarnation of its store.
+        // If another node owns the partition, this node does not know the incarnation of that node's
+        // store and cannot build a start revision.
         var after =
             node.Cluster?.Homes.IsServed(partition) == false
                 ? default

@@ -62,8 +62,8 @@ internal sealed class MemberTable(NodeId self, Random random)
     }
 
     /// <summary>
-    /// Returns the next alive node on the hash ring of the members. Each node is watched by two
-    /// others on the ring, so the time until a failure is detected has an upper limit.
+    /// Returns the next alive member after this node on the hash ring, or null if there is none. Each
+    /// node regularly probes its two successors, which limits the time until a failure is detected.
     /// </summary>
     /// <param name="skip">0 for the next node, 1 for the one after it.</param>
     public MemberEntry? Successor(int skip)

@@ -7,11 +7,13 @@ internal static class KeyPatternMatcher
 {
     /// <summary>
     /// Returns whether a key matches a pattern. <paramref name="value"/> receives the part of the key
-    /// that matches the placeholder at index <paramref name="captured"/>. The placeholder <c>{}</c>
-    /// matches as many allowed characters as possible, except for the characters that the next
-    /// literal needs. A key can match in only one way, because placeholders are separated by a
-    /// character that <c>{}</c> does not match.
+    /// that matches the placeholder at index <paramref name="captured"/>.
     /// </summary>
+    /// <remarks>
+    /// The placeholder <c>{}</c> is greedy, but does not consume the start of the literal that
+    /// follows it. A match is never ambiguous, because placeholders are separated by a character that
+    /// <c>{}</c> does not match.
+    /// </remarks>
     public static bool Match(
         ImmutableArray<PatternToken> tokens,
         ReadOnlySpan<byte> key,

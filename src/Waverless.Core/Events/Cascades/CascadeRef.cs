@@ -3,7 +3,8 @@ using System.ComponentModel;
 namespace Waverless.Events;
 
 /// <summary>
-/// Identifies the cascade of an event, and the depth of the event in the cascade.
+/// Identifies the cascade that an event belongs to, and the event's depth in that cascade. A cascade
+/// consists of all events that one call (the root call) has caused, directly or indirectly.
 /// </summary>
 /// <param name="RootNode">
 /// Node whose caller waits for the cascade. Only meaningful if <paramref name="Id"/> is not 0.

@@ -1,11 +1,14 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the positions of ready events that were loaded into memory and are not yet deleted from the
-/// store. Each instance covers one priority. The store has no ready events of that priority below the
-/// lowest tracked position. Positions that are read out of order, for example for an ordering key
-/// that was skipped, are kept in a separate set. Not thread-safe: callers hold the lock of the lane.
+/// Tracks the positions of ready events that were loaded into memory but are not yet deleted from the
+/// store. Each instance tracks the events of one priority.
 /// </summary>
+/// <remarks>
+/// The store has no ready events of that priority below the lowest tracked position. Positions are
+/// usually added in ascending order. Those added with <see cref="AddLate"/> are kept in a separate
+/// set. Not thread-safe: callers must hold the lock of the <see cref="FunctionLane"/>.
+/// </remarks>
 internal sealed class OutstandingPositions
 {
     private const int InitialCount = 16;

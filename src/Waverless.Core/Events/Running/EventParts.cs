@@ -64,9 +64,9 @@ internal sealed record EventParts
     public required CancellationToken Stopping { get; init; }
 
     /// <summary>
-    /// Maximum time that the completion of an event is held back, so that it can be written as part
-    /// of another commit. Zero if the store does not sync commits to disk, because a separate
-    /// commit is then cheaper than a timer.
+    /// Maximum time to delay the record of an event's completion, so that another commit can include
+    /// the record. Zero if the store does not sync commits to disk: a separate commit is then cheaper
+    /// than waiting with a timer.
     /// </summary>
     public TimeSpan CompletionDelay =>
         Engine.Capabilities.HasFlag(StorageCapabilities.SurvivesPowerLoss)

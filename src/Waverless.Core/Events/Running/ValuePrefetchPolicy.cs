@@ -1,12 +1,14 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Decides whether an event that is sent to another node includes the value of its key. Including the
-/// value saves a remote read if the function reads the value, and wastes about as much network
-/// traffic if it does not. The decision therefore depends on whether the function read earlier
-/// values. The counters are not synchronized, because a lost update only causes one value to be sent
-/// unnecessarily.
+/// Decides whether a key event that is sent to another node includes the key's value. Including the
+/// value saves a remote read, but wastes network traffic if the function does not read the value. The
+/// decision therefore depends on whether the function has read the values of earlier events.
 /// </summary>
+/// <remarks>
+/// The counters are not synchronized, because a lost update only causes one value to be sent
+/// unnecessarily.
+/// </remarks>
 internal sealed class ValuePrefetchPolicy
 {
     /// <summary>
@@ -16,8 +18,8 @@ internal sealed class ValuePrefetchPolicy
     public const int UselessMax = 8;
 
     /// <summary>
-    /// Interval, in events, at which a value is still prefetched for a function that has stopped
-    /// reading prefetched values. These values reveal when the function starts to read them again.
+    /// After a function has stopped reading prefetched values, one in this many events still includes
+    /// its key's value. This lets the policy detect when the function reads the values again.
     /// </summary>
     public const int TryEvery = 64;
 

@@ -1,8 +1,8 @@
 namespace Waverless.Invocations;
 
 /// <summary>
-/// A caller whose cancellation is monitored only once a call takes longer than usual, because
-/// monitoring costs more than running a short function.
+/// A caller that is not monitored for disconnection until <see cref="Follow"/> is called. Short calls
+/// skip the monitoring, because it costs more than running a short function.
 /// </summary>
 internal interface IQuickCaller
 {

@@ -5,11 +5,14 @@ using Waverless.Events;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Encodes and decodes the input of functions that read more of a request than its body. A detached
-/// call stores all parts in its message payload: the route values, headers and user as JSON, a line
-/// feed, the query string, a line feed, and the body. The JSON and the query string never contain a
-/// line feed.
+/// Encodes and decodes the input of functions that read more of a request than its body.
 /// </summary>
+/// <remarks>
+/// If the caller does not wait for the response, the request is stored as the payload of a message.
+/// The payload has up to three parts, separated by line feeds. The first part is JSON that contains
+/// the route values, headers and user. The second is the query string, and the third is the body.
+/// Only the body can contain line feeds.
+/// </remarks>
 internal static class RequestInput
 {
     private const byte Separator = (byte)'\n';

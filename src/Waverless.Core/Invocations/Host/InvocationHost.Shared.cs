@@ -13,8 +13,8 @@ internal sealed partial class InvocationHost : ITransactionHost
         Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
 
     /// <summary>
-    /// Whether the invocation must commit to its partition in addition to committing its database
-    /// transaction. If true, both are committed together. If false, the database transaction is
+    /// Whether the invocation needs a commit in its partition. If true, that commit and the
+    /// function's database transaction are committed together. If false, the database transaction is
     /// committed on its own.
     /// </summary>
     private bool IsBoundToPartition =>

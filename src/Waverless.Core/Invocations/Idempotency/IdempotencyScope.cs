@@ -24,9 +24,9 @@ internal static class IdempotencyScope
         Of(Call, function.Function, principal, key);
 
     /// <summary>
-    /// Returns the system key for a message. If the message has no principal, callers pass the app's
-    /// name as <paramref name="principal"/>. The app's functions and the host code then share the
-    /// same idempotency keys.
+    /// Returns the system key for a message's idempotency key. For a message without a principal,
+    /// pass the app's name as <paramref name="principal"/>. Messages from the app's functions and
+    /// from host code then share one set of idempotency keys.
     /// </summary>
     public static byte[] OfMessage(string principal, FunctionAddress target, string key) =>
         Of(Queued, target.Function, principal, key);

@@ -7,9 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>
-/// Identifies the workflow that waits for the result of a function call. Stored in
-/// <see cref="EventRecord.Key"/> of the message that runs the function. The commit that completes this
-/// message sends the result to the workflow.
+/// Identifies the workflow that waits for the result of a function call. The call is sent as a
+/// message, which stores this address in <see cref="EventRecord.Key"/>. The commit that marks the
+/// message as processed also sends the result to the workflow.
 /// </summary>
 /// <param name="Workflow">Address of the workflow's function.</param>
 /// <param name="Partition">Number of the workflow's partition.</param>

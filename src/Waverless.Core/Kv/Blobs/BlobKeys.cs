@@ -33,8 +33,9 @@ internal static class BlobKeys
     }
 
     /// <summary>
-    /// Returns the key of a blob's <see cref="BlobHeaders"/>. The key uses the highest chunk number, which
-    /// no blob reaches, so that the record is deleted and counted like a chunk.
+    /// Returns the key of a blob's <see cref="BlobHeaders"/>. The headers are stored as a chunk, so
+    /// that they are deleted and counted together with the other chunks. They use the highest chunk
+    /// number, which no blob's content reaches.
     /// </summary>
     public static byte[] Headers(ReadOnlySpan<byte> id) => Chunk(id, uint.MaxValue);
 

@@ -39,8 +39,9 @@ internal sealed record Message(
     public bool IsOfWorkflow { get; init; }
 
     /// <summary>
-    /// Whether the message is the reply to a call. A reply has the cascade depth of the original caller, so
-    /// that the depth limit does not restrict the number of child workflows.
+    /// Whether the message is a child workflow's reply to its parent. Other messages increase the
+    /// cascade depth, but a reply decreases it. The depth limit therefore does not restrict the
+    /// number of child workflows.
     /// </summary>
     public bool IsReply { get; init; }
 

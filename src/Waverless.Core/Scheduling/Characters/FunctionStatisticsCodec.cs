@@ -9,10 +9,12 @@ namespace Waverless.Scheduling.Characters;
 /// keep no state per sender.
 /// </summary>
 /// <remarks>
-/// Each entry contains the hash of the function (8 bytes), the hash of its app (8), the measure (1),
-/// for an edge to another function the hashes of that function and its app (8 each), the number of
-/// buckets (1), and for each bucket the distance from the previous one (1) and the count (LEB128). If
-/// not all functions fit, the next report continues where this one ended.
+/// A report has one entry per histogram. An entry starts with the function's hash (8 bytes), the
+/// app's hash (8 bytes) and the <see cref="Measure"/> (1 byte). An entry for
+/// <see cref="Measure.Edge"/> then has the hashes of the triggered function and of its app (8 bytes
+/// each). The number of buckets (1 byte) and the buckets follow. Each bucket consists of its distance
+/// from the previous bucket (1 byte) and its count (LEB128). If a report has no room for all
+/// functions, the next report starts with the first function that was left out.
 /// </remarks>
 internal sealed class FunctionStatisticsCodec
 {

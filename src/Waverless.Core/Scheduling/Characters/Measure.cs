@@ -29,8 +29,8 @@ internal enum Measure : byte
     RoundTrips = 5,
 
     /// <summary>
-    /// Time in microseconds from the start of a run until the run triggers another function. The
-    /// number of samples shows how often that function is triggered.
+    /// Time in microseconds from the start of an invocation until it triggers another function. The
+    /// number of samples shows how often the other function is triggered.
     /// </summary>
     Edge = 6,
 }

@@ -7,8 +7,8 @@ internal static class TimerSyntax
         "an interval of at least 100ms, or a cron expression of 5 or 6 fields";
 
     /// <summary>
-    /// Minimum number of words for an invalid schedule to be reported as an invalid cron expression.
-    /// Shorter schedules, such as <c>every 5m</c>, are not treated as cron expressions.
+    /// A schedule with at least this many words is assumed to be a cron expression when an error is
+    /// reported. Shorter schedules, such as <c>every 5m</c>, get no cron error message.
     /// </summary>
     private const int FieldsMeantMin = 4;
 
