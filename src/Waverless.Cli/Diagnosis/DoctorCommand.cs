@@ -70,8 +70,8 @@ internal static class DoctorCommand
 
         if (nodes is { } told && run.Url.IsLoopback)
         {
-            // The node runs on this machine, so remove the local findings that its report already
-            // contains.
+            // The node runs on this machine, so it performs some of the same checks as this tool. For
+            // those checks, show only the node's findings.
             var names = told.List("checks").Select(check => check.Text("name")).ToHashSet();
             here.RemoveAll(finding => names.Contains(finding.Name));
         }

@@ -95,8 +95,9 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // The function gets its full timeout even if the other node's request times out
-                // first, because that node can ask for the function's outcome later.
+                // Restart the timeout, so that the wait for a slot does not shorten the function's
+                // run. If the sender's request times out first, the sender can ask for the outcome
+                // later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

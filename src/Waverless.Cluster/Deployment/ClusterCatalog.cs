@@ -65,13 +65,17 @@ internal sealed class ClusterCatalog(
     public ulong LatestOf(string app) => _latest.GetValueOrDefault(app);
 
     /// <summary>
-    /// Begins a trial start of an app version. Until <see cref="EndTrial"/> is called, this node also
-    /// starts the version when it prepares the version for a deployment.
+    /// Requests a trial start of an app version, which checks that the version can run before it is
+    /// activated. This node performs the trial start when it prepares the version for deployment. The
+    /// request is valid until <see cref="EndTrial"/> is called.
     /// </summary>
     public StartTrial BeginTrial(string app, string hash) =>
         _trials.GetOrAdd((app, hash), _ => new StartTrial());
 
-    /// <summary>Ends the trial of a version because its deployment has ended.</summary>
+    /// <summary>
+    /// Withdraws the request that <see cref="BeginTrial"/> made. Called when the deployment of the app
+    /// version has ended.
+    /// </summary>
     public void EndTrial(string app, string hash) => _trials.TryRemove((app, hash), out _);
 
     /// <summary>
@@ -299,8 +303,8 @@ internal sealed class ClusterCatalog(
         var why = isDone ? "" : await TryAsync(app, hash, work, ct);
         if (why.Length > 0)
         {
-            // If preparing a version fails, nothing has changed, and the deployment reports the
-            // failure to its caller.
+            // A failure to prepare a version is not logged as a warning: the active version is
+            // unchanged, and the caller of the deployment receives the error.
             var level = phase == DeployPhase.Ready ? LogLevel.Information : LogLevel.Warning;
             Log.DeploymentFailed(logger, level, app, hash, phase, why);
         }

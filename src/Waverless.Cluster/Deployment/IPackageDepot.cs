@@ -3,8 +3,7 @@ using Waverless.Apps;
 namespace Waverless.Cluster.Deployment;
 
 /// <summary>
-/// Stores and runs the packages of one node. The cluster's catalog determines which packages these
-/// are.
+/// Stores and activates app packages on one node, as the cluster's app catalog specifies.
 /// </summary>
 internal interface IPackageDepot
 {

@@ -35,14 +35,14 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
 
     /// <summary>
-    /// Called during startup when the node begins to load the events of its partitions. After this
-    /// call, only the metadata shard can be loaded until the node is ready.
+    /// Called when the starting node begins to load the events of its partitions. From then until the
+    /// node is ready, this loader loads no shard except the metadata shard.
     /// </summary>
     public void Started() => _hasStarted = true;
 
     /// <summary>
-    /// Called after the registry was read. Closes each shard whose owner has changed since this node loaded
-    /// it, so that the shard is loaded again.
+    /// Called after the cluster registry was read. If a shard of this node has changed owners since
+    /// this node loaded it, the node stops serving the shard until it is reloaded.
     /// </summary>
     public void Learn(RegistryView view)
     {
@@ -178,8 +178,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         var heads = await parts.Database.Log.FindAsync(shards, parts.Stopping);
         await LoadAsync(heads);
 
-        // Commits that completed while their partition was closed may have queued events. Discard
-        // those events.
+        // A commit that finished during the reload may have queued events in memory. Discard those
+        // events, because the events of these partitions are read from the store again.
         foreach (var head in heads)
         {
             Forget(head.Partition);
@@ -187,8 +187,9 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // The node's startup has already begun to load events and will miss these partitions.
-            // Wait until the node is ready, so that the code below loads their events.
+            // The starting node is already loading events, and may miss the partitions that were just
+            // loaded. The code below loads the events of these partitions, but only if the node is
+            // ready.
             await parts.Ready;
         }
 

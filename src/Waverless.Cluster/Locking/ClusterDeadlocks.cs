@@ -28,8 +28,8 @@ internal sealed class ClusterDeadlocks(
     private HashSet<(ulong BootId, ulong Number)> _before = [];
 
     /// <summary>
-    /// Returns invocations of this node whose wait must be ended, each with a description of the
-    /// deadlock.
+    /// Returns the invocations of this node that must stop waiting for a lock to resolve a deadlock.
+    /// Each invocation is returned with a description of its deadlock.
     /// </summary>
     /// <param name="readOwn">
     /// Returns the functions that wait for locks in the partitions that this node owns.

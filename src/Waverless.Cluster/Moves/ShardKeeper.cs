@@ -120,13 +120,17 @@ internal sealed class ShardKeeper(
         }
     }
 
-    /// <summary>
-    /// Deletes the local copies of partitions that other nodes own. A copy is kept if the current
-    /// placement map or the map on disk assigns the partition to this node. Otherwise, the node could
-    /// serve an empty partition after a crash. The current map must have been read after this node
-    /// registered, so that no earlier move can still assign the partition to this node. As a
-    /// safeguard against a wrong map, the partition's owner must also confirm that it has the data.
-    /// </summary>
+    /// <summary>Deletes the local copies of partitions that other nodes own.</summary>
+    /// <remarks>
+    /// A copy is deleted only if both the current placement map and the map on disk assign the
+    /// partition to another node. The map on disk matters because the node uses it after a crash, and
+    /// would serve a deleted partition as empty. In case both maps are wrong, the partition's owner
+    /// must also confirm that it has the data.
+    /// <para>
+    /// Call this method only if the current map was read after this node registered. With an older map,
+    /// a move that began earlier could still assign a deleted partition to this node.
+    /// </para>
+    /// </remarks>
     private async Task DeleteForeignAsync(PlacementMap remembered)
     {
         foreach (var partition in parts.Engine.Partitions)

@@ -57,8 +57,9 @@ internal sealed class ShardMover(MoveParts parts)
     }
 
     /// <summary>
-    /// Selects all empty shards, but only one shard with data. If several shards with data moved
-    /// together, each would reject writes until all of them were copied.
+    /// Selects the shards for one move: any number of empty shards, but at most one shard with data.
+    /// If several shards with data moved together, each would reject writes until all of them were
+    /// copied.
     /// </summary>
     private List<int> Choose(IEnumerable<int> shards)
     {

@@ -18,7 +18,7 @@ internal sealed class MetricLabels
     /// <summary>Maximum number of functions with their own label, in all apps together.</summary>
     public const int FunctionsMax = 500;
 
-    /// <summary>Shared label of all other apps and functions.</summary>
+    /// <summary>Label shared by all apps and functions that have no label of their own.</summary>
     public const string Other = "other";
 
     private static readonly FunctionLabels _others = new(Other, Other);
@@ -57,8 +57,8 @@ internal sealed class MetricLabels
     }
 
     /// <summary>
-    /// Returns the labels of an active function. A new function gets its own label if its app has one
-    /// and <see cref="FunctionsMax"/> is not reached.
+    /// Returns the metric labels of an active function. A new function gets its own label unless
+    /// <see cref="FunctionsMax"/> is reached or the function's app has the label <see cref="Other"/>.
     /// </summary>
     public FunctionLabels Function(FunctionAddress function)
     {

@@ -49,8 +49,9 @@ public sealed record EventRecord
     public long CreatedMs { get; init; }
 
     /// <summary>
-    /// Revision number of the commit that changed the key. 0 if that commit also created this event.
-    /// In that case, the revision number is in the event's <see cref="EventPosition"/>.
+    /// For a key event, the revision number at which the key changed. 0 if the change and this event
+    /// were stored in the same commit. The event's <see cref="EventPosition"/> then contains the
+    /// revision number.
     /// </summary>
     public ulong KeyRevision { get; init; }
 
@@ -83,7 +84,10 @@ public sealed record EventRecord
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
 
-    /// <summary>Errors of the first and the latest failed attempts, oldest first.</summary>
+    /// <summary>
+    /// Errors of the failed attempts, oldest first. If there are more than 8, only the first error and
+    /// the most recent errors are kept.
+    /// </summary>
     public ImmutableArray<EventError> Errors { get; init; } = [];
 
     private byte VersionNeeded =>

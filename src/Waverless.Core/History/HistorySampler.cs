@@ -9,9 +9,9 @@ namespace Waverless.History;
 /// <param name="ticksPerSecond">Frequency of the clock that measures run times.</param>
 internal sealed class HistorySampler(long ticksPerSecond)
 {
-    // Factors that adjust the estimated 99th percentile of the run time after each run. One
-    // multiplication by Up cancels 99 by Down, so the estimate settles where 1% of the runs are
-    // slower.
+    // The estimated 99th percentile of the run time is multiplied by Up after a slower run, and by
+    // Down after any other run. Up * Down^99 is about 1, so the estimate is stable when 1 run in 100
+    // is slower than the estimate.
     private const double Down = 0.999;
     private const double Up = 1.104;
 

@@ -178,7 +178,8 @@ internal sealed class LockTable
 
     private static IEnumerable<LockWait> WaitsOf(LinkedList<LockHolder> queue, ulong bootId)
     {
-        // If readers hold the lock, a waiting reader is blocked by the first waiting writer.
+        // The first waiter is blocked by the lock's holders. Later waiters are also blocked by the
+        // first waiter: for example, a reader must wait for a writer that is ahead in the queue.
         if (queue.FirstOrDefault(holder => !holder.Turn.IsCompleted) is not { } first)
         {
             yield break;

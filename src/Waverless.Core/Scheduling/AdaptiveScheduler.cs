@@ -5,11 +5,13 @@ namespace Waverless.Scheduling;
 
 /// <summary>
 /// Selects the node with the lowest expected response time. This time includes waiting, a cold start,
-/// the transfer of the payload, and remote access to the app's data. Load reports are always slightly
-/// out of date, so the scheduler also counts the work that it has sent recently. The longer a node's
-/// queue, the more weight its report has. Each stateless app has its own preferred order of nodes, so
-/// that only a few nodes keep the app warm.
+/// the transfer of the payload, and remote access to the app's data.
 /// </summary>
+/// <remarks>
+/// The load reports of nodes are always slightly out of date, so the scheduler also counts the work
+/// that it has sent recently. A report has more weight if the node's queue is long. Each stateless app
+/// prefers the nodes in its own order, so that only a few nodes keep the app warm.
+/// </remarks>
 internal sealed class AdaptiveScheduler(
     SeededSequence random,
     TimeProvider time,
@@ -48,8 +50,8 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Selects the node with the lowest cost. Checks the caller's node and the nodes in the app's
-    /// preferred order, until no later node can have a lower cost.
+    /// Selects the node with the lowest expected response time. Checks the caller's node first, then
+    /// the other nodes in the app's order of preference. Stops when no remaining node can be better.
     /// </summary>
     private int InOrder(
         in PlacementEstimate estimate,
@@ -173,7 +175,9 @@ internal sealed class AdaptiveScheduler(
 /// </summary>
 internal sealed class OrderCache
 {
-    /// <summary>Maximum number of node orders in the cache.</summary>
+    /// <summary>
+    /// Maximum number of cache entries. Each entry holds one app's preferred order of nodes.
+    /// </summary>
     public const int EntriesMax = 1024;
 
     private readonly AppOrder?[] _entries = new AppOrder?[EntriesMax];

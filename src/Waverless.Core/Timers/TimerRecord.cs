@@ -34,8 +34,8 @@ internal sealed record TimerRecord
     public long NextMs { get; init; }
 
     /// <summary>
-    /// A future period for which the timer has already fired because the clock was ahead. Null if there
-    /// is none.
+    /// Range of upcoming occurrences that the timer skips, because it already fired for them while the
+    /// clock was ahead. Null if there are none.
     /// </summary>
     public FiredAhead? FiredAhead { get; init; }
 

@@ -126,8 +126,8 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Resumes waiters at the front of a queue. If the first waiter requests the exclusive turn, only
-    /// that waiter resumes. Otherwise, all waiters ahead of the first such request resume.
+    /// Resumes the waiters at the front of a queue, up to the first waiter that requests the exclusive
+    /// turn. That waiter resumes only if it is the first in the queue.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {

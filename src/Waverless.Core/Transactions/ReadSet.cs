@@ -46,8 +46,9 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // If the earlier read recorded only that the key is present, use the new state, which may
-            // include the key's revision.
+            // The key was read before. Keep the earlier state, unless that state says only that the
+            // key exists. The new state may be more precise, because it can include the key's
+            // revision.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

@@ -6,8 +6,9 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Deploys the host's own apps and the uploaded apps when the node starts. The uploaded version of
-/// an app is used until the host's own version changes.
+/// Deploys apps when the node starts: the host's own apps, which come from its code or folders, and
+/// apps that were uploaded at run time. If an app exists in both forms, the uploaded version is used
+/// until the host provides a different version of the app.
 /// </summary>
 internal sealed class AppStartup(
     AppSources sources,
@@ -24,12 +25,16 @@ internal sealed class AppStartup(
     public string DataFolder => folders.Root;
 
     /// <summary>
-    /// Returns the content hash of the host's own version of an app. Null if there is none.
+    /// Returns the content hash of the package that <see cref="OwnOf"/> returns. Null if the host does
+    /// not provide the app.
     /// </summary>
     public string? OwnHashOf(string app) =>
         _own.TryGetValue(app, out var package) ? package.ContentHash : null;
 
-    /// <summary>Returns the host's own version of an app. Null if there is none.</summary>
+    /// <summary>
+    /// Returns an app's package as the host's code or folders provide it, ignoring uploads. Null if
+    /// the host does not provide the app.
+    /// </summary>
     public AppPackage? OwnOf(string app) => _own.GetValueOrDefault(app);
 
     /// <summary>

@@ -3,8 +3,9 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.Hosting.Logs;
 
 /// <summary>
-/// Writes each entry to the host's logger. If that logger does not forward the entry to an
-/// <see cref="ILogTarget"/>, writes the entry to that target directly.
+/// Writes each log entry to the host's logger, and ensures that the entry also reaches every
+/// <see cref="ILogTarget"/>. A target that did not get the entry from the host's logger receives it
+/// directly.
 /// </summary>
 internal sealed class NodeLogger(NodeLoggers loggers, string category, ILogger host) : ILogger
 {

@@ -71,8 +71,8 @@ internal sealed class NodeLoggers : ILoggerFactory
     public void Dispose() { }
 
     /// <summary>
-    /// Adds a target to which the host's log filters apply, including filters for a single
-    /// provider.
+    /// Adds a destination for log entries. The host's log filters apply to the destination, including
+    /// filters that name its provider.
     /// </summary>
     private void Add(ILogTarget target, ILoggerProvider provider)
     {

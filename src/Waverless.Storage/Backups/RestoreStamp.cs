@@ -13,7 +13,7 @@ namespace Waverless.Storage.Backups;
 /// </summary>
 internal static class RestoreStamp
 {
-    /// <summary>Writes the new identity to the store in a folder.</summary>
+    /// <summary>Gives the restored store in a folder a new incarnation number and a new id.</summary>
     /// <param name="folder">Folder of the copied store, which must not be open elsewhere.</param>
     /// <param name="replaced">
     /// Incarnation of the store that is replaced. 0 if there is none.
@@ -57,9 +57,9 @@ internal static class RestoreStamp
     }
 
     /// <summary>
-    /// Replaces the change log of a partition with one empty commit. The revision number of that
-    /// commit is above all numbers that may have been issued. The old changes are not needed, because
-    /// earlier revisions are rejected afterwards.
+    /// Replaces the change log of a partition with one empty commit. That commit's revision number is
+    /// higher than any number that the partition may have used before. The old changes are not needed,
+    /// because earlier revisions are rejected afterwards.
     /// </summary>
     /// <param name="batch">Receives the records.</param>
     /// <param name="keys">Keys of the partition.</param>

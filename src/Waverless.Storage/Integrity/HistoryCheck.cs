@@ -57,8 +57,8 @@ internal sealed class HistoryCheck(
     }
 
     /// <summary>
-    /// Reads the stored revision after which the change log starts. The log's first record must have
-    /// the next revision.
+    /// Decodes the stored start of the change log, which is the revision just before the log's first
+    /// record.
     /// </summary>
     public void SetFloor(ReadOnlySpan<byte> value)
     {

@@ -13,7 +13,8 @@ public enum HistoryMode
     Metadata,
 
     /// <summary>
-    /// The error message and the beginning of the input, output and log are stored as well.
+    /// In addition to the details that <see cref="Metadata"/> stores, the history stores the error
+    /// message and the beginning of the input, output and log.
     /// </summary>
     Full,
 }

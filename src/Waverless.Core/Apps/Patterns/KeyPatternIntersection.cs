@@ -4,8 +4,8 @@ namespace Waverless.Apps;
 internal static class KeyPatternIntersection
 {
     /// <summary>
-    /// Returns whether at least one key matches both patterns. Converts both patterns to steps of
-    /// one byte and searches all reachable pairs of positions. Each pair is visited once, so the
+    /// Returns whether at least one key matches both patterns. The method advances through both
+    /// patterns together, one byte at a time. It visits each pair of positions at most once, so the
     /// cost is limited by the product of the pattern lengths.
     /// </summary>
     public static bool Exists(KeyPattern left, KeyPattern right)

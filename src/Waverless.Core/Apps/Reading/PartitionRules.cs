@@ -1,8 +1,8 @@
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Checks that the partition of a key does not depend on the function that uses it. If two key patterns
-/// of an app can match the same key, only one of the patterns may determine the key's partition.
+/// Checks that all functions of an app assign a key to the same partition. A partition rule is a key
+/// pattern that determines the partition of its keys. No key may match two different rules.
 /// </summary>
 internal static class PartitionRules
 {

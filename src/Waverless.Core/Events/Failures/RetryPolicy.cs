@@ -50,12 +50,12 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
         return Jitter(TimeSpan.FromMilliseconds(ceilingMs), rule.Jitter ?? RetryJitter.Equal);
     }
 
-    /// <summary>
-    /// Returns the maximum delay for a retry rule that does not set one. This is the node's maximum
-    /// delay. If the rule sets its own number of attempts, the result is at most
-    /// <see cref="LongestDefault"/>, because the node's delay was chosen for the node's number of
-    /// attempts.
-    /// </summary>
+    /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
+    /// <remarks>
+    /// Normally, the maximum delay in the node's settings applies. That setting may be too long for a
+    /// rule with its own number of attempts, so for these rules the result is at most
+    /// <see cref="LongestDefault"/>.
+    /// </remarks>
     private TimeSpan Longest(RetryRule rule) =>
         rule.Attempts is not null && longest > LongestDefault ? LongestDefault : longest;
 

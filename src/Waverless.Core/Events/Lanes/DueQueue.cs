@@ -1,9 +1,9 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Keeps events in memory until their due time, with one timer for the earliest event. The number
-/// of events is limited per lane by <see cref="EventBounds.LanePostponedMax"/>. If the system clock
-/// is set back, all due times are moved back by the same amount.
+/// Keeps events in memory until their due time, with one timer for the earliest event.
+/// <see cref="EventBounds.LanePostponedMax"/> limits the number of events per function and partition.
+/// If the system clock is set back, all due times are moved back by the same amount.
 /// </summary>
 internal sealed class DueQueue : IDisposable
 {

@@ -17,9 +17,9 @@ internal sealed record EventBounds
     public int LaneBytesMax { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum number of events per function and partition that wait in memory for a retry or a due
-    /// time. When the limit is reached, the function starts no new event until one of them has
-    /// ended.
+    /// Maximum number of postponed events in memory per function and partition. A postponed event
+    /// waits for a retry or a due time. When the limit is reached, the function starts no new event
+    /// until a postponed event has ended.
     /// </summary>
     public int LanePostponedMax { get; init; } = 65_536;
 
@@ -37,15 +37,15 @@ internal sealed record EventBounds
     public int LaneDelayedMax { get; init; } = 4_096;
 
     /// <summary>
-    /// Maximum number of parked events per function and partition. Further events become dead
-    /// letters.
+    /// Maximum number of parked events per function and partition. A parked event has failed and waits
+    /// until a user replays or drops it. Events beyond the limit become dead letters.
     /// </summary>
     public int ParkedMax { get; init; } = 1_000;
 
     /// <summary>
-    /// Maximum time in milliseconds that the completion of an event waits for another commit that
-    /// can include it. Applies only if the store forces each write to the disk. If a caller waits
-    /// for the event, the completion is written at once.
+    /// Maximum delay in milliseconds before an event is stored as completed. The delay lets the
+    /// completion share a disk write with another commit. Applies only if the store forces each write
+    /// to the disk. There is no delay if a caller waits for the event.
     /// </summary>
     public int CompletionDelayMsMax { get; init; } = 2;
 }

@@ -27,7 +27,8 @@ internal sealed class LongDrains(int max)
     }
 
     /// <summary>
-    /// Returns whether a lane may use a thread now. If not, the lane is queued until a thread is free.
+    /// Returns whether an event queue (lane) may use a thread now. If not, the lane is added to the
+    /// lanes that wait for a free thread.
     /// </summary>
     public bool TryEnter(FunctionLane lane)
     {

@@ -153,9 +153,9 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns the outcome of a run that is discarded because another run has already completed its
-    /// event. If the run had a batch of events, it is unknown which of them was completed, so each
-    /// event is retried separately.
+    /// Returns the outcome of this run after another run has completed the same event first. A single
+    /// event counts as completed. A batch fails and its events are retried separately, because it is
+    /// unknown which of them the other run completed.
     /// </summary>
     private FunctionOutcome EndedBefore() =>
         Call.Window is null || _call.Claim is not null

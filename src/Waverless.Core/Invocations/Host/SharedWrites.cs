@@ -3,17 +3,17 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Handles batches that write shared keys of another app. Each batch becomes one commit of that
-/// app, in the partition that contains the keys, and starts the functions that the keys trigger.
+/// Handles batches that write keys shared by another app. Each batch is committed to the other app's
+/// partition that contains the keys. The commit starts the functions that the keys trigger.
 /// </summary>
 internal static class SharedWrites
 {
     private const string Qualifier = "@";
 
     /// <summary>
-    /// Converts a batch that writes another app's shared keys to a commit of that app. Returns null
-    /// on success. Returns a rejection if the keys belong to several partitions, or if the batch also
-    /// contains operations of the function's own app.
+    /// Converts a batch that writes another app's shared keys to a commit for that app's partition.
+    /// Returns null on success. Returns a rejection if the keys belong to several partitions, or if
+    /// the batch also contains operations for the calling function's own app.
     /// </summary>
     /// <param name="commits">The commit pipeline, which determines partitions.</param>
     /// <param name="writer">App of the function.</param>

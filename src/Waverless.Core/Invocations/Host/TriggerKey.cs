@@ -32,7 +32,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     }
 
     /// <summary>
-    /// Records the new revision of the key if a commit of the function has written it.
+    /// Records the new revision of the triggering key if the function's commit has written that key.
     /// </summary>
     public void Committed(Commit commit, ulong number)
     {

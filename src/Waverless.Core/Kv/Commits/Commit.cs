@@ -78,8 +78,9 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// Period of partition ownership in which this node ran the commit's completed events. The commit
-    /// fails if this period has ended. Null if the commit completes no events. Not encoded.
+    /// If the commit completes events, the period of partition ownership in which this node started
+    /// those events. Otherwise null. The commit is rejected if this node has lost the partition since
+    /// then. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 

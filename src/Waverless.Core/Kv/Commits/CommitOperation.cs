@@ -60,20 +60,21 @@ public ref struct CommitOperation
     public ReadOnlySpan<byte> Function { get; internal set; }
 
     /// <summary>
-    /// For an event that crosses partitions, the name of an app in UTF-8: the app that a new event is
-    /// sent to, or that an accepted event came from. Empty if a new event stays in this partition.
+    /// Name of the destination app of an outgoing event, or of the source app of an event that was
+    /// received from another partition. In UTF-8. Empty if a new event stays in this partition.
     /// </summary>
     public ReadOnlySpan<byte> PeerApp { get; internal set; }
 
     /// <summary>
-    /// Number of the partition that a new event is sent to, or that an accepted event came from.
+    /// Number of the destination partition of an outgoing event, or of the source partition of an
+    /// event that was received from another partition.
     /// </summary>
     public int PeerPartition { get; internal set; }
 
     /// <summary>
-    /// Position of an event. For a new event, only the due time and priority are set. An event
-    /// accepted from another partition also has its revision and ordinal in that partition. For an
-    /// operation that completes an event, this is the event's current position.
+    /// Position of an event. For a new event, only the due time and priority are set. For an event
+    /// received from another partition, the revision and ordinal that the event had there are also
+    /// set. For an operation that completes an event, this is the event's current position.
     /// </summary>
     public EventPosition Position { get; internal set; }
 

@@ -2,9 +2,9 @@ namespace Waverless.Kv;
 
 /// <summary>
 /// Provides the result of a commit before the commit is durable, if the engine implements
-/// <see cref="IEarlyEvents"/>. A function may use an early result only if its sole effects are
-/// commits to the same partition. If the commit is lost, those later commits fail too, so the
-/// function leaves no effects behind.
+/// <see cref="IEarlyEvents"/>. A function may use an early result only if it has no effects other than
+/// further commits to the same partition. If the first commit is lost, the further commits fail too,
+/// so the function leaves no effects behind.
 /// </summary>
 internal sealed class EarlyResult
 {
@@ -13,8 +13,8 @@ internal sealed class EarlyResult
     );
 
     /// <summary>
-    /// Sets the result before the commit is durable. Called when the store has applied the commit and
-    /// notified its listener of the commit's events.
+    /// Sets the result before the commit is durable. Called after the store has applied the commit and
+    /// announced the events that the commit creates.
     /// </summary>
     public void Applied(CommitResult result) => _result.TrySetResult(result);
 

@@ -1,8 +1,9 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Connects the commit pipeline with the event queues. Provides the event completions that are not
-/// stored yet, and is notified before new events are written.
+/// Connects the commit pipeline with the event queues. Provides pending completions, which are
+/// operations that mark events as processed. The pipeline also calls this interface before new events
+/// are written.
 /// </summary>
 internal interface ICompletionSource
 {
@@ -13,20 +14,20 @@ internal interface ICompletionSource
     ICompletions? TakeInto(Commit commit, PartitionId partition);
 
     /// <summary>
-    /// Called before a commit with an event for a function is written, so that the function's lane
-    /// can wake a thread in advance.
+    /// Called before a commit that creates an event is written. The event queue of the triggered
+    /// function can then wake a thread in advance.
     /// </summary>
     /// <param name="partition">Partition of the commit and the event.</param>
     /// <param name="function">Name of the function in UTF-8.</param>
     void Anticipate(PartitionId partition, ReadOnlySpan<byte> function);
 }
 
-/// <summary>Completions that were added to a commit.</summary>
+/// <summary>The processed events that one commit marks as completed.</summary>
 internal interface ICompletions
 {
     /// <summary>
-    /// If the commit succeeded, ends the events that it completed. Otherwise, keeps the completions
-    /// for the next commit.
+    /// Called with the outcome of the commit. If the commit succeeded, the events are finished.
+    /// Otherwise, a later commit must mark them as completed.
     /// </summary>
     void Settle(bool committed);
 }

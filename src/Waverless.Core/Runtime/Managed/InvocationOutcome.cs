@@ -13,7 +13,8 @@ internal static class InvocationOutcome
     /// </summary>
     public static InvocationResult? OfInterrupt(Invocation call, long now, CancellationToken caller)
     {
-        // The deadline is checked first, because callers often cancel when it has passed.
+        // Check the deadline first. Callers often cancel a call whose deadline has passed, and that
+        // call must be reported as timed out.
         if (now >= call.Deadline.Timestamp)
         {
             return TimedOut(call);

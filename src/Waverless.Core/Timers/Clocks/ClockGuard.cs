@@ -118,8 +118,8 @@ internal sealed class ClockGuard : IDisposable
     private static TimeSpan ToSeconds(long ms) => TimeSpan.FromSeconds((ms + 500) / 1_000);
 
     /// <summary>
-    /// Stores a record in a partition that marks the partition as written while the clock was ahead.
-    /// Does nothing if no commit of the partition has a time in the future.
+    /// Marks a partition as written while the clock was ahead, by storing a <see cref="ClockNote"/> in
+    /// the partition. Does nothing if no commit of the partition has a time in the future.
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="clockMs">

@@ -38,7 +38,7 @@ internal sealed partial class WorkflowTurn
         inputs = [.. _records.Waiting];
         if (_records.HasRecorded(_cause))
         {
-            // An earlier attempt recorded the message and was then interrupted.
+            // The message is already recorded: an earlier attempt to process it was interrupted.
             return !_status.HasEnded && HasStarted;
         }
 
@@ -68,8 +68,9 @@ internal sealed partial class WorkflowTurn
         var received = Received();
         if (_status.HasEnded || !HasStarted)
         {
-            // Stores the input for later: an early event is delivered when the workflow starts, and a late
-            // result is needed if the ended workflow is retried.
+            // The workflow is not running, so store the input for later. A workflow that has not
+            // started receives the input when it starts. A workflow that has ended needs the input if
+            // it is retried.
             if (received is not null && Lifetime is not { Ticks: <= 0 })
             {
                 _records.AppendWaiting(_cause, received);
@@ -108,9 +109,9 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Returns the remaining time of a workflow's pause. Null if the pause is over. Only a pause that
-    /// exceeds the maximum delay of a message can have time left. A shorter pause ends when its timer
-    /// message arrives, even if the clock was set back.
+    /// Returns the time that remains of a workflow's pause when its timer message arrives. Null if the
+    /// pause is over. Time can remain only if the pause is longer than the maximum delay of a message.
+    /// Any other pause ends with the timer message, even if the clock was set back.
     /// </summary>
     private TimeSpan? TimeLeft() =>
         _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
@@ -171,9 +172,13 @@ internal sealed partial class WorkflowTurn
 
     /// <summary>
     /// Removes a step and everything after it from the history, so that the workflow runs again from
-    /// that step. Returns the inputs to deliver: removed items that are events or outcomes of the
-    /// remaining steps, followed by <paramref name="waiting"/>.
+    /// that step.
     /// </summary>
+    /// <returns>
+    /// The inputs to deliver to the workflow. Removed events are delivered again, and so are removed
+    /// outcomes whose steps are still in the history. The items of <paramref name="waiting"/> come
+    /// last.
+    /// </returns>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
         _status = _status with { State = WorkflowState.Running, EndedAt = null, Result = null };

@@ -81,7 +81,8 @@ internal sealed partial class WorkflowTurn
                 continue;
             }
 
-            // A child that has not started yet receives the cancellation after it starts.
+            // If the message that starts the child workflow has not been sent yet, add the
+            // cancellation to the same batch, so that the cancellation arrives after the start.
             var batch = _effects.GetValueOrDefault(call.Step, _batch);
             batch.Add(
                 new Message(
@@ -195,8 +196,9 @@ internal sealed partial class WorkflowTurn
         );
 
     /// <summary>
-    /// Adds the messages and writes of a new step. Returns the error if they are not allowed, otherwise null.
-    /// The caller must record the error, so that the workflow's code gets the same error on every replay.
+    /// Buffers the messages and writes of a new step until the step is saved. Returns null on success,
+    /// or the error if they are not allowed. The caller must record the error, so that the workflow's
+    /// code gets the same error on every replay.
     /// </summary>
     private byte[]? AddEffects(long step, KvBatch batch)
     {

@@ -22,8 +22,8 @@ internal sealed partial class WorkflowTurn(
 )
 {
     /// <summary>
-    /// Milliseconds by which a long wait of a workflow may end early. This tolerance allows for clock
-    /// skew.
+    /// Tolerance for clock skew in milliseconds. A workflow's pause counts as over if no more than
+    /// this time remains.
     /// </summary>
     private const int EarlyMsMax = 1_000;
 
