@@ -20,7 +20,6 @@ using Waverless.Kv.Transfer;
 using Waverless.Nodes;
 using NodeRecord = Waverless.Cluster.Messages.Wire.NodeRecord;
 using Refusal = Waverless.Cluster.Messages.Wire.Refusal;
-using ViewReply = Waverless.Cluster.Messages.Wire.ViewReply;
 using ViewRequest = Waverless.Cluster.Messages.Wire.ViewRequest;
 
 namespace Waverless.Cluster;
@@ -59,6 +58,20 @@ internal sealed class ClusterMember : IClusterMember
         Leases = CreateLeases();
         Moves = CreateMoves();
         Moves?.Serve(_requests);
+        if (connection.Parts.CreateDepot?.Invoke(services) is { } depot)
+        {
+            Triggers = new ClusterTriggerSwitch(
+                Metadata,
+                services.Triggers,
+                services.Readiness,
+                Self,
+                _life,
+                _time
+            );
+            Catalog = CreateCatalog(depot);
+            Deployer = new ClusterDeployer(Catalog, Present, _time);
+        }
+
         Members.Changed += YieldIfReplaced;
     }
 
@@ -77,12 +90,6 @@ internal sealed class ClusterMember : IClusterMember
     /// <inheritdoc cref="ClusterConnection.View"/>
     public ClusterSnapshot View => _connection.View;
 
-    /// <summary>
-    /// Handles the requests of other nodes for a view of this node. Null until the host has created
-    /// the views.
-    /// </summary>
-    public Func<ViewRequest, CancellationToken, ValueTask<ViewReply>>? Views { get; set; }
-
     /// <summary>Store for the cluster's metadata.</summary>
     public IKvStore Metadata { get; }
 
@@ -92,15 +99,15 @@ internal sealed class ClusterMember : IClusterMember
     IDeadLetters IClusterMember.DeadLetters => DeadLetters;
 
     /// <summary>
-    /// The apps that are deployed on the cluster. Null until <see cref="Follow"/> is called.
+    /// The apps that are deployed on the cluster. Null if the node has no package depot.
     /// </summary>
-    public ClusterCatalog? Catalog { get; private set; }
+    public ClusterCatalog? Catalog { get; }
 
-    /// <summary>Deploys apps to all nodes. Null until <see cref="Follow"/> is called.</summary>
-    public ClusterDeployer? Deployer { get; private set; }
+    /// <summary>Deploys apps to all nodes. Null if the node has no package depot.</summary>
+    public ClusterDeployer? Deployer { get; }
 
-    /// <summary>Pauses the triggers of all nodes. Null until <see cref="Follow"/> is called.</summary>
-    public ClusterTriggerSwitch? Triggers { get; private set; }
+    /// <summary>Pauses the triggers of all nodes. Null if the node has no package depot.</summary>
+    public ClusterTriggerSwitch? Triggers { get; }
 
     /// <summary>
     /// Manages the shards that this node owns through leases in the shared database. Null if each
@@ -121,31 +128,6 @@ internal sealed class ClusterMember : IClusterMember
 
     /// <inheritdoc/>
     public bool MayArrive(string app) => Catalog?.MayCome(app) == true;
-
-    /// <summary>
-    /// Creates the services that follow the cluster's catalog and its trigger state. Call this
-    /// before the node starts.
-    /// </summary>
-    /// <remarks>
-    /// The constructor cannot create these services: they need the host's
-    /// <see cref="IPackageDepot"/>, which itself needs the node to deploy apps.
-    /// </remarks>
-    public void Follow(IPackageDepot depot, TriggerSwitch triggers, ILoggerFactory loggers)
-    {
-        Triggers = new ClusterTriggerSwitch(Metadata, triggers, Self, _life, _time);
-        var record = new NodeRecord { Node = Self.Value, BootId = _services.BootId };
-        var logger = loggers.CreateLogger("Waverless.Cluster");
-        var store = new CatalogStore(Metadata);
-        var recovery = new CatalogRecovery(
-            store,
-            depot,
-            () => Moves?.Follower.HasPutBack == true,
-            _time,
-            logger
-        );
-        Catalog = new ClusterCatalog(store, depot, record, recovery, _life, _time, logger);
-        Deployer = new ClusterDeployer(Catalog, Present, _time);
-    }
 
     /// <summary>
     /// Starts to listen for other nodes, and catches up with the cluster's state.
@@ -244,14 +226,29 @@ internal sealed class ClusterMember : IClusterMember
             ClusterMessages.View,
             ViewRequest.Parser,
             async (_, request, _, ct) =>
-                Views is { } views
-                    ? PeerCodec.Reply(await views(request, ct))
-                    : PeerCodec.Refuse(Refusal.Types.Code.NotReady, "The node is starting.")
+                _connection.Parts.AnswerView is { } answer
+                    ? PeerCodec.Reply(await answer(request, ct))
+                    : PeerCodec.Refuse(Refusal.Types.Code.NotReady, "The node has no views.")
         );
         for (ushort kind = 1; kind <= ClusterMessages.MembershipLast; kind++)
         {
             _requests.OnPost(kind, Members.OnPostAsync);
         }
+    }
+
+    private ClusterCatalog CreateCatalog(IPackageDepot depot)
+    {
+        var record = new NodeRecord { Node = Self.Value, BootId = _services.BootId };
+        var logger = _services.Parts.Loggers.CreateLogger("Waverless.Cluster");
+        var store = new CatalogStore(Metadata);
+        var recovery = new CatalogRecovery(
+            store,
+            depot,
+            () => Moves?.Follower.HasPutBack == true,
+            _time,
+            logger
+        );
+        return new ClusterCatalog(store, depot, record, recovery, _life, _time, logger);
     }
 
     private ShardLeases? CreateLeases() =>

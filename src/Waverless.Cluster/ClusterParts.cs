@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Moves;
@@ -9,6 +10,8 @@ using Waverless.Messaging;
 using Waverless.Nodes;
 using Waverless.Scheduling;
 using Waverless.Scheduling.Warming;
+using ViewReply = Waverless.Cluster.Messages.Wire.ViewReply;
+using ViewRequest = Waverless.Cluster.Messages.Wire.ViewRequest;
 
 namespace Waverless.Cluster;
 
@@ -52,6 +55,17 @@ internal sealed record ClusterParts : IClusterConnector
     public required IScheduler Scheduler { get; init; }
 
     public MembershipOptions Membership { get; init; } = new();
+
+    /// <summary>
+    /// Creates the storage for the app packages that the cluster deploys to this node. Null if the node
+    /// takes no part in deployments.
+    /// </summary>
+    public Func<NodeServices, IPackageDepot>? CreateDepot { get; init; }
+
+    /// <summary>
+    /// Handles the requests of other nodes for a view of this node. Null if the node has no views.
+    /// </summary>
+    public Func<ViewRequest, CancellationToken, ValueTask<ViewReply>>? AnswerView { get; init; }
 
     /// <inheritdoc/>
     public IClusterConnection Connect(

@@ -17,12 +17,14 @@ namespace Waverless.Cluster;
 /// </summary>
 /// <param name="metadata">The cluster's own keys.</param>
 /// <param name="own">The trigger switch of this node.</param>
+/// <param name="ready">Starts the node if a command is given before the host has started.</param>
 /// <param name="self">The id of this node.</param>
 /// <param name="life">Signals that the metadata must be read again from the start.</param>
 /// <param name="time">The clock of the node.</param>
 internal sealed class ClusterTriggerSwitch(
     IKvStore metadata,
     TriggerSwitch own,
+    NodeReadiness ready,
     NodeId self,
     MetadataRestartSignal life,
     TimeProvider time
@@ -80,6 +82,7 @@ internal sealed class ClusterTriggerSwitch(
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async ValueTask<ulong> SayAsync(bool paused, CancellationToken ct)
     {
+        await ready.Use().OrCancelledAsync(ct);
         var batch = new KvBatch().Set((KvKey)Record, paused ? Paused : Running);
         var result = await metadata.CommitAsync(batch, ct);
         return result.IsCommitted ? result.Revision.Number : throw Unreachable(result.Reason);

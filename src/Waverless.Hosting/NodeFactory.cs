@@ -3,7 +3,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Cluster.Leases;
+using Waverless.Cluster.Views;
 using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Hosting.Cluster;
@@ -33,7 +35,7 @@ internal static class NodeFactory
     public static Node Create(IServiceProvider services)
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
-        var cluster = services.GetRequiredService<ClusterSetup>().Create();
+        var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();
         if (cluster?.Database is { } database)
@@ -90,8 +92,26 @@ internal static class NodeFactory
         node.Readiness.Open = () =>
             services.GetRequiredService<NodeStart>().OpenAsync(CancellationToken.None);
         node.Runs.Process = new ProcessMeter(services.GetRequiredService<TimeProvider>()).Read;
+
+        // Created with the node, so that the first request for the node's facts has a processor usage.
+        services.GetRequiredService<ProcessMeter>();
         return node;
     }
+
+    /// <summary>Returns the settings and services of the cluster. Null for a single node.</summary>
+    private static ClusterParts? CreateCluster(IServiceProvider services) =>
+        services.GetRequiredService<ClusterSetup>().Create() is not { } cluster
+            ? null
+            : cluster with
+            {
+                CreateDepot = node => new NodePackageDepot(
+                    node,
+                    services.GetRequiredService<NodeFolders>(),
+                    services.GetRequiredService<AppInstaller>
+                ),
+                AnswerView = (request, ct) =>
+                    services.GetRequiredService<NodeViews>().AnswerAsync(request, ct),
+            };
 
     /// <summary>
     /// Returns whether a runtime is built in. Built-in runtimes are sorted last, so that a host's

@@ -2,10 +2,8 @@ using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
-using Waverless.Cluster.Views;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Joining;
-using Waverless.Hosting.Logs;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting;
@@ -17,11 +15,8 @@ namespace Waverless.Hosting;
 internal sealed class NodeStart(
     Node node,
     AppStartup startup,
-    NodePackageDepot depot,
     ClusterSetup cluster,
-    NodeViews views,
     IOptions<WaverlessOptions> options,
-    NodeLoggers loggers,
     TimeProvider time,
     ILogger<NodeLifetime> logger
 )
@@ -50,14 +45,9 @@ internal sealed class NodeStart(
     private async Task OpenOnceAsync(CancellationToken ct)
     {
         var began = time.GetTimestamp();
-        if (node.Cluster is { } member)
+        if (node.Cluster is { } member && cluster.Joined is { } folder)
         {
-            member.Views = views.AnswerAsync;
-            member.Follow(depot, node.Triggers, loggers);
-            if (cluster.Joined is { } folder)
-            {
-                new KnownNodesWriter(member, folder, logger).Follow();
-            }
+            new KnownNodesWriter(member, folder, logger).Follow();
         }
 
         var apps = 0;

@@ -133,7 +133,6 @@ public static class WaverlessServiceCollectionExtensions
             provider.GetService<TransportLayer>(),
             provider.GetService<ISharedDatabase>()
         ));
-        services.AddSingleton<NodePackageDepot>();
         services.AddSingleton<NodeStart>();
         services.AddSingleton(NodeFactory.Create);
         services.AddSingleton<IFunctionInvoker>(provider =>
@@ -146,7 +145,7 @@ public static class WaverlessServiceCollectionExtensions
         );
         services.AddSingleton<AppInstaller>();
         services.AddSingleton<AppVersions>();
-        services.AddTransient<ITriggerSwitch>(provider =>
+        services.AddSingleton<ITriggerSwitch>(provider =>
         {
             // In a cluster, triggers are paused and resumed on all nodes.
             var node = provider.GetRequiredService<Node>();
@@ -166,6 +165,7 @@ public static class WaverlessServiceCollectionExtensions
 
     private static void AddViews(IServiceCollection services)
     {
+        services.AddSingleton<ProcessMeter>();
         services.AddSingleton<NodeFacts>();
         services.AddSingleton<NodeAlerts>();
         services.AddSingleton<INodeView, NodesView>();

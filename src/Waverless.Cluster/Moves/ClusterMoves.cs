@@ -32,8 +32,8 @@ internal sealed class ClusterMoves
             parts.Members,
             parts.Time
         );
-        _mover.Ended = _keeper.Signal;
-        parts.Follower.Changed = Follow;
+        _mover.Ended += _keeper.Signal;
+        parts.Follower.Changed += Follow;
         parts.Homes.Changed += (_, _) =>
         {
             _imports.Settle();

@@ -19,8 +19,8 @@ internal sealed class ShardMover(MoveParts parts)
     private readonly Dictionary<NodeId, (long Since, int Failures)> _failed = [];
     private int _moves;
 
-    /// <summary>Called when a move has succeeded or failed.</summary>
-    public Action Ended { get; set; } = static () => { };
+    /// <summary>Raised when a move has succeeded or failed.</summary>
+    public event Action? Ended;
 
     public void Serve(PeerRequests requests) =>
         requests.OnRequest(ClusterMessages.Move, MoveRequest.Parser, MoveAsync);
@@ -149,7 +149,7 @@ internal sealed class ShardMover(MoveParts parts)
                 _running.ExceptWith(shards);
             }
 
-            Ended();
+            Ended?.Invoke();
         }
     }
 

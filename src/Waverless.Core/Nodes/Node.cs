@@ -202,7 +202,9 @@ internal sealed partial class Node : IAsyncDisposable
                 Locks = Locks,
                 DeadLetters = OwnDeadLetters,
                 PartitionArrived = Arrived,
-                Ready = Readiness.Task,
+                Deployer = Deployer,
+                Triggers = Triggers,
+                Readiness = Readiness,
             }
         );
         DeadLetters = Member?.DeadLetters ?? OwnDeadLetters;

@@ -50,6 +50,13 @@ internal sealed record NodeServices
     /// <summary>Called when this node has become the owner of a partition.</summary>
     public required Action<PartitionId> PartitionArrived { get; init; }
 
+    public required AppDeployer Deployer { get; init; }
+
+    /// <summary>Pauses and resumes the triggers of this node.</summary>
+    public required TriggerSwitch Triggers { get; init; }
+
+    public required NodeReadiness Readiness { get; init; }
+
     /// <summary>Task that completes when the node serves calls.</summary>
-    public required Task Ready { get; init; }
+    public Task Ready => Readiness.Task;
 }

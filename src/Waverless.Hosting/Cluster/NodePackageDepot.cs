@@ -6,8 +6,14 @@ using Waverless.Nodes;
 namespace Waverless.Hosting.Cluster;
 
 /// <summary>Stores and runs the app packages that the cluster deploys to this host.</summary>
-internal sealed class NodePackageDepot(Node node, NodeFolders folders, AppInstaller installer)
-    : IPackageDepot
+/// <param name="node">Services of the node.</param>
+/// <param name="folders">Folders in which the packages are stored.</param>
+/// <param name="installer">Returns the installer, which can be created only after the node.</param>
+internal sealed class NodePackageDepot(
+    NodeServices node,
+    NodeFolders folders,
+    Func<AppInstaller> installer
+) : IPackageDepot
 {
     public string ActiveHash(string app) =>
         node.Catalog.Current.Apps.TryGetValue(app, out var deployed) ? deployed.Version.Hash : "";
@@ -29,5 +35,5 @@ internal sealed class NodePackageDepot(Node node, NodeFolders folders, AppInstal
     public void Forget(string app) => node.Deployer.Forget(app);
 
     public Task InstallAsync(AppPackage package, CancellationToken ct) =>
-        installer.InstallHereAsync(package, ct);
+        installer().InstallHereAsync(package, ct);
 }

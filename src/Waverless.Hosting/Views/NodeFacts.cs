@@ -13,11 +13,9 @@ internal sealed class NodeFacts(
     Node node,
     GuestThreads threads,
     NodeFolders folders,
-    TimeProvider time
+    ProcessMeter meter
 )
 {
-    private readonly ProcessMeter _process = new(time);
-
     /// <summary>Version of Waverless, without the commit hash.</summary>
     public static string Version { get; } =
         typeof(Node)
@@ -68,7 +66,7 @@ internal sealed class NodeFacts(
 
     private void WriteUse(Utf8JsonWriter json)
     {
-        var used = _process.Read();
+        var used = meter.Read();
         json.WriteNumber("cpu", Math.Round(used.Cpu, 4));
         json.WriteNumber("processors", Environment.ProcessorCount);
         json.WriteNumber("memoryBytes", used.MemoryBytes);

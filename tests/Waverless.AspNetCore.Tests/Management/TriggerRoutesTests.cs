@@ -1,5 +1,9 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Maintenance;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -46,6 +50,25 @@ public sealed class TriggerRoutesTests
         await cluster.RestartAsync(2);
         Assert.Equal(["2 running"], await AskAsync(cluster.Clients[1], "triggers?node=2"));
         Assert.Empty(await AttentionAsync(cluster.Clients[0]));
+    }
+
+    [Fact]
+    public async Task A_service_that_was_created_before_the_start_pauses_all_nodes()
+    {
+        var switches = new ConcurrentQueue<ITriggerSwitch>();
+        await using var cluster = await WebCluster.StartAsync(
+            2,
+            waverless =>
+                waverless.Services.AddSingleton<IHostedService>(services =>
+                {
+                    switches.Enqueue(services.GetRequiredService<ITriggerSwitch>());
+                    return new Idle();
+                })
+        );
+
+        await switches.First().PauseAsync(TestContext.Current.CancellationToken);
+
+        await UntilAsync(cluster.Clients[0], ["1 paused", "2 paused"]);
     }
 
     [Fact]
@@ -112,5 +135,10 @@ public sealed class TriggerRoutesTests
                 .EnumerateArray()
                 .Where(one => one.GetProperty("code").GetString() == "triggers_paused"),
         ];
+    }
+
+    private sealed class Idle : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }
 }

@@ -83,8 +83,8 @@ internal sealed class MapFollower(
     /// </summary>
     public ImmutableArray<NodeId> Awaited => recovery.Awaited;
 
-    /// <summary>Called after the placement map or the list of nodes may have changed.</summary>
-    public Action Changed { get; set; } = static () => { };
+    /// <summary>Raised after the placement map or the list of nodes may have changed.</summary>
+    public event Action? Changed;
 
     /// <summary>Completes <see cref="CaughtUp"/> without waiting for the placement map.</summary>
     public void GiveUp() => _caughtUp.TrySetResult();
@@ -198,7 +198,7 @@ internal sealed class MapFollower(
             Take(found.Map);
         }
 
-        Changed();
+        Changed?.Invoke();
         await foreach (var change in store.WatchAsync(position, ct))
         {
             await ApplyAsync(change, ct);
@@ -261,7 +261,7 @@ internal sealed class MapFollower(
             return;
         }
 
-        Changed();
+        Changed?.Invoke();
     }
 
     private void Take(PlacementMap map)

@@ -188,7 +188,7 @@ public sealed class NodeViewsTests
         foreach (var node in sim.Nodes.Values)
         {
             var views = new NodeViews([new LettersView(node.Id)], node.Node.Cluster);
-            node.Node.Cluster!.Views = views.AnswerAsync;
+            node.Views = views;
             all.Add(node.Id, views);
         }
 

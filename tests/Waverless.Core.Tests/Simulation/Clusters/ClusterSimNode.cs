@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Cluster;
+using Waverless.Cluster.Views;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -65,6 +66,8 @@ internal sealed class ClusterSimNode
                     Database = database,
                     Data = new(KeepsData: true, AcceptsLoss: sim.AcceptsLoss.Contains(id)),
                     MovePassed = step => sim.Passed(this, step),
+                    CreateDepot = sim.Depots ? _ => new SimDepot(sim, this) : null,
+                    AnswerView = (request, ct) => Views!.AnswerAsync(request, ct),
                 },
             }
         );
@@ -72,6 +75,9 @@ internal sealed class ClusterSimNode
 
     /// <summary>Metrics of this node.</summary>
     public TestMeters Meters { get; } = new();
+
+    /// <summary>Views that other nodes can read. Only tests of views set them.</summary>
+    public NodeViews? Views { get; set; }
 
     public ScriptedRuntime Runtime => _runtime;
 
@@ -86,21 +92,7 @@ internal sealed class ClusterSimNode
     public MemoryStorageEngine Engine { get; }
 
     /// <summary>Starts the node on its own task scheduler.</summary>
-    public Task StartAsync()
-    {
-        if (_sim.Depots)
-        {
-            Node.Cluster!.Follow(
-                new SimDepot(_sim, this),
-                Node.Triggers,
-                NullLoggerFactory.Instance
-            );
-        }
-
-        return BootAsync();
-    }
-
-    private Task BootAsync() =>
+    public Task StartAsync() =>
         Scheduler.Start(() =>
             Node.StartAsync(
                 _sim.Apps.Select(_runtime.Version).Concat(_functions?.Versions ?? []),
