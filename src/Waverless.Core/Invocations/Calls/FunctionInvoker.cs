@@ -46,10 +46,17 @@ internal sealed partial class FunctionInvoker(
     )
     {
         ArgumentNullException.ThrowIfNull(request);
-        return Activity is null
-            ? RouteAsync(request, ct)
-            : Activity.TrackAsync(() => RouteAsync(request, ct));
+        return Activity is { } activity
+            ? TrackAsync(activity, request, ct)
+            : RouteAsync(request, ct);
     }
+
+    // A separate method, so that only tracked calls allocate the closure.
+    private ValueTask<InvocationResult> TrackAsync(
+        NodeActivity activity,
+        InvocationRequest request,
+        CancellationToken ct
+    ) => activity.TrackAsync(() => RouteAsync(request, ct));
 
     private ValueTask<InvocationResult> RouteAsync(InvocationRequest request, CancellationToken ct)
     {
@@ -354,18 +361,34 @@ internal sealed partial class FunctionInvoker(
         var root = _attempts.Root(function, request, payload, cascade, deadline);
         return request.IdempotencyKey is null
             ? RunRoot(function, root, now, ct)
-            : _once.RunAsync(
+            : RunOnceAsync(
                 function,
                 IdempotencyRequest.Of(request, root.Home, payload),
+                root,
                 deadline,
-                once =>
-                {
-                    root.Idempotency = once;
-                    return RunRoot(function, root, runner.Time.GetTimestamp(), ct);
-                },
                 ct
             );
     }
+
+    // A separate method, so that only calls with an idempotency key allocate the closure.
+    private ValueTask<InvocationResult> RunOnceAsync(
+        DeployedFunction function,
+        IdempotencyRequest request,
+        Invocation root,
+        Deadline deadline,
+        CancellationToken ct
+    ) =>
+        _once.RunAsync(
+            function,
+            request,
+            deadline,
+            once =>
+            {
+                root.Idempotency = once;
+                return RunRoot(function, root, runner.Time.GetTimestamp(), ct);
+            },
+            ct
+        );
 
     private ValueTask<InvocationResult> RunRoot(
         DeployedFunction function,
