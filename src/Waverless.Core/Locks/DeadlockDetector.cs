@@ -29,7 +29,8 @@ internal sealed class DeadlockDetector(
     public static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Number of local deadlock checks between two checks that include the other nodes of the cluster.
+    /// A deadlock check includes the other nodes of the cluster each time the oldest wait has lasted this
+    /// many more checks.
     /// </summary>
     public const int ChecksPerCluster = 4;
 

@@ -107,7 +107,9 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         }
     }
 
-    /// <summary>Returns a lock whose lease has expired, or null if all locks are still held.</summary>
+    /// <summary>
+    /// Returns a lock that was lost, for example because its lease expired. Null if all locks are still held.
+    /// </summary>
     public LockHolder? FindLost() =>
         IsEmpty ? null : Array.Find(Holders(), static holder => holder.IsLost);
 

@@ -50,8 +50,9 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Selects the node with the lowest expected response time. Checks the caller's node first, then
-    /// the other nodes in the app's order of preference. Stops when no remaining node can be better.
+    /// Selects the node with the lowest cost: the expected response time plus a penalty for the node's rank
+    /// in the app's order of preference. Checks the caller's node first, then the nodes in that order.
+    /// Stops when no remaining node can have a lower cost.
     /// </summary>
     private int InOrder(
         in PlacementEstimate estimate,

@@ -62,8 +62,8 @@ internal sealed record AdaptiveSettings
     public float ColdFactor { get; init; } = 4;
 
     /// <summary>
-    /// Controls how strongly the scheduler keeps an app on the same nodes. The scheduler ranks the
-    /// nodes for each app and adds a penalty to the cost of lower-ranked nodes. The average penalty
+    /// Controls how strongly the scheduler keeps a stateless app on the same nodes. The scheduler ranks
+    /// the nodes for the app and adds a penalty to the cost of lower-ranked nodes. The average penalty
     /// is this value multiplied by the app's cold start time.
     /// </summary>
     public float OrderFactor { get; init; } = 0.8f;

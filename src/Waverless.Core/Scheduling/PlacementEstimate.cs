@@ -62,7 +62,7 @@ internal readonly ref struct PlacementEstimate
 
     /// <summary>
     /// Returns whether the given node is the scheduling node and also owns the invocation's
-    /// partition.
+    /// partition. Such a node schedules all events of the partition, not only a share of them.
     /// </summary>
     public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
 

@@ -78,8 +78,9 @@ internal static class WebPayload
 
     /// <summary>
     /// Returns the argument for a <c>string</c> parameter. If an HTTP request has the query parameter
-    /// <paramref name="name"/>, returns its value. Otherwise, returns the payload as text. A payload
-    /// that is a JSON string is decoded first.
+    /// <paramref name="name"/>, returns its value. Otherwise, returns the payload as text, which is the
+    /// whole query string if the request has a query string instead of a body. A JSON string is decoded
+    /// first, but only if the payload is marked as JSON.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// The payload is not valid text in the charset of the request.
