@@ -47,9 +47,9 @@ public sealed class WaverlessOptions
     public long BacklogMax { get; set; } = 100_000;
 
     /// <summary>
-    /// Maximum number of timers in a partition. At this limit, host code that creates a timer gets
-    /// the error <c>Overloaded</c>. Functions can create timers up to ten times this limit, and then
-    /// get the error <c>StorageFull</c>.
+    /// Maximum number of timers that code can create in a partition. At this limit, host code that
+    /// creates a timer gets the error <c>Overloaded</c>. Functions can create timers up to ten times
+    /// this limit, and then get the error <c>StorageFull</c>.
     /// </summary>
     /// <value>Default: 1,000,000. From 1 to 1,000,000,000.</value>
     public long TimersMax { get; set; } = 1_000_000;

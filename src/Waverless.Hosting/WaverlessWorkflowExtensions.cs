@@ -21,7 +21,8 @@ public static class WaverlessWorkflowExtensions
     /// <param name="address">Address in the form <c>app/function</c>.</param>
     /// <param name="code">
     /// Code of the workflow. The code runs again from its start whenever the workflow continues, so
-    /// it must perform all side effects through its <see cref="WorkflowContext"/>.
+    /// it must use its <see cref="WorkflowContext"/> for all side effects, I/O, waits, times and random
+    /// values.
     /// </param>
     /// <param name="configure">
     /// Sets keys, limits and further triggers. Each request, key change or timer that triggers the

@@ -100,7 +100,7 @@ internal static partial class Log
     [LoggerMessage(
         6015,
         LogLevel.Warning,
-        "App {App}: another node sent files for faster starts, but they were rejected: {Reason}"
+        "App {App}: another node created files for faster starts, but they were rejected: {Reason}"
     )]
     internal static partial void StartFilesRefused(ILogger logger, string app, string reason);
 }

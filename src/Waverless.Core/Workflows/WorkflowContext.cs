@@ -56,7 +56,8 @@ public sealed partial class WorkflowContext
 
     /// <summary>
     /// Token that signals the cancellation of the workflow. The token is cancelled only after the
-    /// functions that the workflow called have ended.
+    /// functions that the workflow called have ended, unless the workflow's code no longer matches its
+    /// history.
     /// </summary>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 

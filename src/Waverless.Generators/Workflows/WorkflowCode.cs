@@ -6,8 +6,9 @@ namespace Waverless.Generators.Workflows;
 /// <summary>Divides the code of a type into workflow code, the code of steps, and other code.</summary>
 /// <remarks>
 /// Methods, lambdas, local functions and delegate variables form a call graph. Functions with a
-/// workflow context parameter are workflow code, and the arguments of <c>Step</c> are step code. Any
-/// other code inherits the category of its callers.
+/// workflow context parameter are workflow code, and the arguments of <c>Step</c> are step code. All
+/// code that step code calls is step code too. Workflow code passes its category on only to lambdas,
+/// local functions and delegate variables, not to methods without a context parameter.
 /// </remarks>
 internal sealed class WorkflowCode
 {

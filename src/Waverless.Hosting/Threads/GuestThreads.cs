@@ -13,9 +13,10 @@ namespace Waverless.Hosting.Threads;
 /// <remarks>
 /// A thread is active (it has a permit), waiting (in a host call), resuming (its host call has
 /// returned and it needs a permit), yielding (it has released its permit and waits for its next turn)
-/// or parked (idle). A free permit is handed directly to a resuming or yielding thread, so no permit
-/// stays free while such a thread waits. A lookout is an active thread that was woken in advance and
-/// spins until expected work arrives.
+/// or parked (idle). A thread that wakes another thread first takes the permit for the woken thread,
+/// so no permit is free while a thread is resuming or yielding. A lookout is an active thread that was
+/// woken in advance. A lookout spins for at most <see cref="LookoutTime"/> and takes the first work that
+/// arrives.
 /// </remarks>
 /// <param name="threadsMax">Maximum number of threads.</param>
 /// <param name="permits">Maximum number of threads that compute at the same time.</param>

@@ -20,7 +20,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
 
     /// <summary>
     /// Maximum number of times that the provider checks whether a process has completed its first
-    /// call. After the last check, the provider stops waiting for that call.
+    /// call. After the last check, the files are created even without a completed call, unless
+    /// <see cref="IStartFiles.NeedsEnd"/> is true.
     /// </summary>
     private const int LooksMax = 10;
 

@@ -99,7 +99,7 @@ internal sealed class ProcessApp(
 
     /// <summary>
     /// Calls a function through the process protocol. This is deliberately one long method, because
-    /// an additional async method would cost more time than the communication with the process.
+    /// each additional async method would cost more time per call than handling the call's frames.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<InvocationResult> CallAsync(

@@ -7,7 +7,7 @@ namespace Waverless.Processes.Original;
 /// <summary>
 /// A loaded app that uses the client library of the original Waverless. The app's writes are
 /// committed immediately. This class adds the start time of each successful call to the response
-/// body. Thread-safe.
+/// body if the body is a JSON object. Thread-safe.
 /// </summary>
 /// <param name="app">App that runs the process.</param>
 /// <param name="time">Clock of the node.</param>

@@ -48,8 +48,8 @@ internal sealed class LogResolver(
     }
 
     /// <summary>
-    /// Makes one attempt to determine whether a log entry is stored. Returns null if another attempt is
-    /// needed.
+    /// Makes one attempt to determine whether a log entry is stored. Appends a missing entry again,
+    /// unless the entry belongs to a function's transaction. Returns null if another attempt is needed.
     /// </summary>
     private async Task<LogOutcome?> TryAsync(LogEntry entry)
     {

@@ -98,7 +98,8 @@ internal sealed partial class WorkflowTurn
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
                 // Commit the messages collected so far, to stay within the limit per commit. This
-                // commit contains no history records. The turn writes them in a later commit.
+                // commit contains no history records, because the history still lacks the inputs that
+                // this turn has yet to deliver.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }
