@@ -17,7 +17,9 @@ namespace Waverless.Cluster;
 /// </summary>
 /// <param name="metadata">The cluster's own keys.</param>
 /// <param name="own">The trigger switch of this node.</param>
-/// <param name="ready">Starts the node if a command is given before the host has started.</param>
+/// <param name="ready">
+/// Delays commands until the node is ready. Initializes the node if the host has not started it yet.
+/// </param>
 /// <param name="self">The id of this node.</param>
 /// <param name="life">Signals that the metadata must be read again from the start.</param>
 /// <param name="time">The clock of the node.</param>

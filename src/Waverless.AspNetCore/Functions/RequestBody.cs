@@ -10,10 +10,10 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// The body of a request to a function. A body that the server has already received is passed without
-/// a copy. Any other body is a stream, which is read up to the function's size limit after the node
-/// has accepted the call. In a cluster, bodies of at most <see cref="BufferedBytesMax"/> bytes are
-/// read before the node accepts the call.
+/// The body of a request to a function. An uncompressed body with a declared length of at most
+/// <see cref="BufferedBytesMax"/> bytes is passed as bytes if the server has already received it. In a
+/// cluster, such a body is always read before the node accepts the call. Any other body is a stream,
+/// which is read up to the function's size limit after the node has accepted the call.
 /// </summary>
 internal readonly struct RequestBody
 {

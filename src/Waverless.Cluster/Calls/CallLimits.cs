@@ -10,8 +10,9 @@ internal static class CallLimits
     public const int HopsMax = 4;
 
     /// <summary>
-    /// Number of running invocations at which the node that owns a partition counts as busy.
-    /// Further events of the partition may then run on other nodes.
+    /// Number of running invocations at which a partition's owner counts as busy for a function.
+    /// Only invocations that share the function's concurrency limit are counted. Further events for the
+    /// function may then run on other nodes.
     /// </summary>
     public const int BusyAt = 16;
 

@@ -22,8 +22,8 @@ internal sealed class EventRequests(
 )
 {
     /// <summary>
-    /// Time that a function may run past its deadline before this node notifies the node that owns
-    /// the event.
+    /// Maximum time after a function's deadline until this node notifies the event's owner that the
+    /// function is still running. The function is not stopped.
     /// </summary>
     private static readonly TimeSpan OverdueAfter = OverdueRuns.UnwindingMax;
 
@@ -96,8 +96,8 @@ internal sealed class EventRequests(
             if (wire.Run != 0)
             {
                 // Restart the timeout, so that the wait for a slot does not shorten the function's
-                // run. If the sender's request times out first, the sender can ask for the outcome
-                // later.
+                // run. If the function is still running when the reply is due, this node replies that
+                // the function is overdue, and the sender asks for the outcome later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

@@ -76,7 +76,8 @@ internal sealed class NodePicker(
 
     /// <summary>
     /// Selects one of the allowed nodes by the hash of the request. The result is the same on every
-    /// node that has the same list of allowed nodes.
+    /// node that has the same allowed nodes and weights. The result does not change when a node other
+    /// than the selected one becomes unavailable.
     /// </summary>
     public static NodeId Draw(in SchedulingRequest request, ClusterSnapshot allowed)
     {

@@ -41,7 +41,10 @@ internal sealed class ClusterCatalog(
     /// <summary>The id of this node.</summary>
     public NodeId Self => _self;
 
-    /// <summary>Whether this node is preparing an app version for a deployment.</summary>
+    /// <summary>
+    /// Whether this node is preparing an app version. A deployment that this node started can wait for
+    /// the preparation beyond the phase timeout.
+    /// </summary>
     public bool IsPreparing => _isPreparing;
 
     /// <summary>The acknowledgements that all nodes have sent for deployment steps.</summary>

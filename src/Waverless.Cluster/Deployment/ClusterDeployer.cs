@@ -219,7 +219,7 @@ internal sealed class ClusterDeployer(
 
     /// <summary>
     /// Marks a version as being prepared and assigns a new deployment number. Does nothing if that
-    /// version is already being prepared.
+    /// version is already being prepared, so simultaneous deployments of a version share one number.
     /// </summary>
     private static void Begin(AppRecord record, string hash)
     {

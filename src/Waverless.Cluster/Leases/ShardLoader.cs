@@ -188,8 +188,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
             // The starting node is already loading events, and may miss the partitions that were just
-            // loaded. The code below loads the events of these partitions, but only if the node is
-            // ready.
+            // loaded. Wait until the node is ready, so that the code below loads the events of these
+            // partitions.
             await parts.Ready;
         }
 

@@ -148,7 +148,8 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
 
     /// <summary>
     /// Creates a batch. If the query has a <c>revision</c> parameter, the batch commits only if the
-    /// key has that revision.
+    /// key has that revision. Revision 0 requires that the key does not exist. Returns false if the
+    /// parameter is invalid.
     /// </summary>
     private static bool TryCondition(HttpContext context, KvKey key, out KvBatch batch)
     {

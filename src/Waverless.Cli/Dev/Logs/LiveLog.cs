@@ -69,8 +69,9 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     public void Show() => Show(isLast: true);
 
     /// <summary>
-    /// Holds back an app's log entries until the returned object is disposed. Used during a reload:
-    /// if the app's process fails, the failure message is printed before the process's last output.
+    /// Holds back an app's log entries until the returned object is disposed, each for at most
+    /// <see cref="HoldMax"/>. Failures are not held back. Used during a reload: if the app's process
+    /// fails, the failure message is printed before the process's last output.
     /// </summary>
     public IDisposable Hold(string app)
     {
