@@ -13,10 +13,11 @@ namespace Waverless.Storage.Apply;
 internal static class FirstRevision
 {
     /// <summary>
-    /// The first revision number is the time in milliseconds, shifted left by this many bits. This
-    /// reserves 1,024 numbers per millisecond. A partition that averages fewer than a million commits
-    /// per second therefore never reaches the number at which a later restore starts. Until the year
-    /// 2298, the numbers stay below 2^53, so JavaScript represents them exactly.
+    /// The first revision number is the time in milliseconds since 2020, shifted left by this many
+    /// bits. This reserves 1,024 numbers per millisecond. A partition that averages fewer than a million
+    /// commits per second therefore never reaches the first number of a new or restored partition that
+    /// replaces it. Until the year 2298, the numbers stay below 2^53, so JavaScript represents them
+    /// exactly.
     /// </summary>
     private const int NumbersPerMsBits = 10;
 

@@ -18,8 +18,8 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// One record for each function that has ever had events. The record contains the position at
-    /// which reads of the function's ready events start.
+    /// Functions that have ever had events, listed separately for each event state. For ready events,
+    /// the positions at which reads start are also stored, one for each priority.
     /// </summary>
     Functions = 4,
 
@@ -42,8 +42,8 @@ internal enum KeySpace : byte
     Deadlines = 10,
 
     /// <summary>
-    /// Number of keys and total size of the values. This record exists only after a commit has
-    /// specified a storage quota.
+    /// Number of keys, and total size in bytes of keys, values and blobs. This record exists only after
+    /// a commit has specified a storage quota.
     /// </summary>
     Usage = 11,
 

@@ -33,7 +33,8 @@ internal sealed class PartitionState
     public ulong ChangeLogFloor { get; set; }
 
     /// <summary>
-    /// Number of keys and total size of the stored data. Null until the first commit with a quota.
+    /// Number of keys, and total size in bytes of keys, values and blobs. Null until the first commit
+    /// with a quota.
     /// </summary>
     public Usage? Usage { get; set; }
 

@@ -37,9 +37,9 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
 
     /// <summary>
     /// Trims the change log by adding deletions to <paramref name="batch"/>, if the change log
-    /// exceeds its limit by at least an eighth. Used for partitions that are stored in a shared
-    /// database and therefore cannot be trimmed by a separate local write. Returns the newest
-    /// revision that has been trimmed.
+    /// exceeds its limit by at least an eighth. Used for partitions with a shared log, because that
+    /// log must contain every change of the partition, including these deletions. Returns the revision
+    /// up to which the change log is trimmed after the batch is written.
     /// </summary>
     public ulong TrimInto(RecordBatch batch, PartitionState state)
     {

@@ -68,7 +68,7 @@ internal sealed partial class Partition
 
             if (_batch.Count > 0)
             {
-                // The batch deletes old records of the change log. Update Progress.Floor before the
+                // The batch may delete old records of the change log. Update Progress.Floor before the
                 // batch is written, so that watchers can detect that those records are missing.
                 Progress.Floor = _trimmer.TrimInto(_batch, State());
             }

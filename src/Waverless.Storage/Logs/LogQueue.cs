@@ -226,8 +226,9 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Reports the events of a commit group before the log has confirmed the group. Does nothing if the
-    /// group does not allow early reporting, or if earlier groups have not reported their events yet.
+    /// Reports the events of a commit group before the log has confirmed the group. If the group does
+    /// not allow early reporting, or if earlier groups have not reported their events yet, the events
+    /// are reported after the confirmation instead.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {

@@ -30,12 +30,13 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     }
 
     /// <summary>
-    /// Task that completes when the database has been disposed and its last operation has ended.
+    /// Task that completes when the database is closed. The database closes after it has been disposed
+    /// and its last operation has ended.
     /// </summary>
     public Task Closed => _closed.Task;
 
     /// <summary>
-    /// Highest partition number that may have been used by a deleted partition. Only reads of
+    /// Highest partition number that may have been issued twice. Only reads of
     /// partitions with higher numbers can ignore range deletions (see
     /// <see cref="RangeDeletions.CanSkip"/>). With the default value, no read ignores range
     /// deletions.

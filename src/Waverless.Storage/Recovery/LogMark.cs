@@ -106,8 +106,9 @@ internal sealed class LogMark : IDisposable
     }
 
     /// <summary>
-    /// Records in the marker file whether commits are now acknowledged without a sync to disk. A
-    /// crash of the operating system can lose such commits.
+    /// Records whether commits after this call are acknowledged without a sync to disk. A crash of the
+    /// operating system can lose such commits. The marker file is flushed to disk before the method
+    /// returns.
     /// </summary>
     public void SetUnsynced(bool isUnsynced)
     {
