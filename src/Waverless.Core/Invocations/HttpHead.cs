@@ -9,7 +9,10 @@ namespace Waverless.Invocations;
 /// </param>
 internal sealed record HttpHead(string Query, ImmutableArray<KeyValuePair<string, string>> Headers)
 {
-    /// <summary>Whether this instance contains only a query string and no headers.</summary>
+    /// <summary>
+    /// Whether this instance contains only a query string and no headers. This is the case for .NET
+    /// functions, which receive the headers that they read in <see cref="RequestValues"/>.
+    /// </summary>
     public bool IsQueryOnly => Headers.IsEmpty;
 
     /// <summary>Creates an instance with a query string and no headers.</summary>

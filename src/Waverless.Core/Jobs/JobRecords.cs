@@ -33,8 +33,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     /// <summary>
-    /// Returns the unique part of a new job id. The value is unpredictable, because any client that
-    /// knows a job's id can read the job's status over HTTP.
+    /// Returns the unique part of a new job id. The value is unpredictable, because the id is
+    /// sufficient to read a job's status over HTTP, unless the job belongs to a user.
     /// </summary>
     public string NewKey()
     {
@@ -181,7 +181,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
 
     /// <summary>
     /// Records in a commit that a job has succeeded, and enqueues its continuation job, if any. If a
-    /// workflow called the function, adds the reply to that workflow.
+    /// workflow called the function, adds the reply to that workflow instead.
     /// </summary>
     public void Succeeded(
         Commit commit,

@@ -121,8 +121,8 @@ internal sealed class AppKvStore(
     }
 
     /// <summary>
-    /// Commits a batch to partition 0 without triggering functions. Intended for maintenance, such as
-    /// building an entity index.
+    /// Commits a batch to partition 0 without triggering functions. Intended for changes that keep the
+    /// meaning of the values, such as building an entity index.
     /// </summary>
     public async ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct)
     {

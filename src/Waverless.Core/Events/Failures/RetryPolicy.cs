@@ -52,9 +52,9 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
 
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
     /// <remarks>
-    /// Normally, the maximum delay in the node's settings applies. That setting may be too long for a
-    /// rule with its own number of attempts, so for these rules the result is at most
-    /// <see cref="LongestDefault"/>.
+    /// Normally, the maximum delay in the node's settings applies. That setting is chosen for the
+    /// node's number of attempts. For a rule with its own number of attempts, the result is therefore
+    /// at most <see cref="LongestDefault"/>.
     /// </remarks>
     private TimeSpan Longest(RetryRule rule) =>
         rule.Attempts is not null && longest > LongestDefault ? LongestDefault : longest;

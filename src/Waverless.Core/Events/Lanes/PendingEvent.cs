@@ -72,7 +72,8 @@ internal sealed class PendingEvent
     public JobRun? Run { get; set; }
 
     /// <summary>
-    /// Whether the event can run without waiting for an earlier event with the same ordering key.
+    /// Whether the event holds its ordering key. If so, the event can run, and later events with the
+    /// same key wait.
     /// </summary>
     public bool HoldsKey { get; set; }
 

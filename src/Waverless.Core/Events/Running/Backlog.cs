@@ -30,8 +30,8 @@ internal sealed class Backlog(long softMax, long hardMax)
 
     /// <summary>
     /// Sets whether an app has suspended functions. While it does, only the hard limit applies to the
-    /// app. Otherwise, the waiting events of these functions would soon reach the soft limit, and all
-    /// calls to the app would be rejected.
+    /// app. Without this exception, the waiting events of these functions would soon reach the soft
+    /// limit, and all calls to the app would be rejected.
     /// </summary>
     public void SetSuspended(string app, bool isSuspended) =>
         Volatile.Write(

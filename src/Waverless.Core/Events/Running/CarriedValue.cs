@@ -15,10 +15,10 @@ namespace Waverless.Events;
 internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> value)
 {
     /// <summary>
-    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s,
-    /// sending this many bytes takes about one round trip, so little time is lost if the function
-    /// never reads the value. Memory use is also limited: a partition's owner runs at most 32 events
-    /// per function on other nodes at once.
+    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, sending
+    /// this many bytes takes about one round trip, so little time is lost if the function never reads
+    /// the value. Memory use is also limited: a partition's owner runs at most 32 events per function
+    /// and partition on other nodes at once.
     /// </summary>
     public const int BytesMax = 256 * 1024;
 

@@ -14,7 +14,9 @@ internal sealed class LongDrains(int max)
     /// <summary>Number of threads that are running the events of long-running functions.</summary>
     public int Running => Volatile.Read(ref _running);
 
-    /// <summary>Number of event queues (lanes) that wait for a thread.</summary>
+    /// <summary>
+    /// Number of drains that wait for a thread. One event queue (lane) can have several waiting drains.
+    /// </summary>
     public int Waiting
     {
         get

@@ -12,7 +12,7 @@ namespace Waverless.Invocations;
 
 /// <summary>
 /// Provides a running function with access to keys, locks, calls and logging. After this object is
-/// closed, it is reused for other invocations.
+/// closed, it can be reused for other invocations.
 /// </summary>
 internal sealed partial class InvocationHost(FunctionRunner runner)
     : IInvocationHost,

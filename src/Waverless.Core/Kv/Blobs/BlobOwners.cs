@@ -2,7 +2,8 @@ namespace Waverless.Kv;
 
 /// <summary>
 /// Tracks which keys may have blobs. A write to a tracked key starts the garbage collection of unused
-/// blobs. Untracked blobs are not collected until the node restarts. Thread-safe.
+/// blobs. An unused blob that is not tracked is deleted by the partition's next collection, at the
+/// latest after the node restarts. Thread-safe.
 /// </summary>
 internal sealed class BlobOwners
 {

@@ -78,9 +78,9 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// If the commit completes events, the period of partition ownership in which this node started
-    /// those events. Otherwise null. The commit is rejected if this node has lost the partition since
-    /// then. Not encoded.
+    /// Period of partition ownership in which this node started the events that the commit belongs to.
+    /// The commit is rejected if this node has lost the partition since then. Null if the commit does
+    /// not depend on this ownership. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 
