@@ -21,7 +21,10 @@ internal static class LoadCodec
     private const int CountMax = 1_000_000;
 
     /// <summary>Encodes a load report into a buffer.</summary>
-    /// <returns>The number of bytes written. 0 if the report does not fit into the buffer.</returns>
+    /// <returns>
+    /// The number of bytes written. 0 if the report does not fit into the buffer. The limits of a
+    /// report ensure that it fits into <c>LoadReport.BytesMax</c> bytes.
+    /// </returns>
     public static int Write(NodeLoad load, Span<byte> room)
     {
         var writer = new ByteWriter(room);

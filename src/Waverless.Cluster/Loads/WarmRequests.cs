@@ -47,9 +47,9 @@ internal sealed class WarmRequests(
     }
 
     /// <summary>
-    /// Returns the node that will run the app, or null if that is this node. An app with keys, messages
-    /// or timers runs on the owner of its first partition. Other apps run on a node with a warm
-    /// instance, or else on the node that the scheduler would select.
+    /// Predicts the node that will run the app. Returns null if that is this node. For an app with keys,
+    /// messages or timers, the prediction is the owner of its first partition. For other apps, it is a
+    /// node with a warm instance, or else the node that the scheduler would select.
     /// </summary>
     private NodeId? PlaceOf(DeployedApp app)
     {

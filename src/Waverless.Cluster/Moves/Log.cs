@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Moves;
 [ExcludeFromCodeCoverage]
 internal static partial class Log
 {
-    [LoggerMessage(1540, LogLevel.Warning, "The partition map is unavailable: {Reason}")]
+    [LoggerMessage(1540, LogLevel.Warning, "The placement map is unavailable: {Reason}")]
     public static partial void MapUnreachable(ILogger logger, string reason);
 
     [LoggerMessage(1541, LogLevel.Warning, "Opening or deleting partitions failed: {Reason}")]
@@ -49,14 +49,14 @@ internal static partial class Log
     [LoggerMessage(
         1547,
         LogLevel.Warning,
-        "The cluster's metadata had lost the partition map. This node restored the map as epoch {Epoch}."
+        "The cluster's metadata had lost the placement map. This node restored the map as epoch {Epoch}."
     )]
     public static partial void MapPutBack(ILogger logger, ulong epoch);
 
     [LoggerMessage(
         1548,
         LogLevel.Warning,
-        "The partition map in the cluster's metadata (epoch {Found}) lacked changes that this node "
+        "The placement map in the cluster's metadata (epoch {Found}) lacked changes that this node "
             + "has seen. The stored map and this node's map were merged into epoch {Joined}."
     )]
     public static partial void MapJoined(ILogger logger, ulong found, ulong joined);

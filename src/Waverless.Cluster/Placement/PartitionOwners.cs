@@ -130,7 +130,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
 
     /// <summary>
     /// Replaces the placement map if the given map has a different
-    /// <see cref="PlacementMap.History"/>.
+    /// <see cref="PlacementMap.History"/>. Does nothing if the history of either map is 0 (unknown).
     /// </summary>
     public void Adopt(PlacementMap map) =>
         Learn(map, static (map, before) => !map.IsOfHistory(before));

@@ -127,7 +127,7 @@ internal sealed class RemotePartitions(OwnerClient home)
 
     /// <summary>
     /// Sends the partition's owner a request to close a snapshot. If the request is lost, the owner
-    /// closes the snapshot after an idle timeout.
+    /// closes the idle snapshot later, when the owner opens another snapshot.
     /// </summary>
     public void Close(PartitionId p, ulong snapshot) =>
         home.Peers.Post(

@@ -4,8 +4,7 @@ namespace Waverless.Concurrency;
 
 /// <summary>
 /// Blocks the thread of a synchronous guest until an asynchronous operation has completed. While the
-/// thread waits, another guest can use the processor. Guest threads wait for asynchronous operations
-/// only through this class.
+/// thread waits, it releases its processor permit, so that another guest can run.
 /// </summary>
 [SuppressMessage(
     "Usage",

@@ -58,7 +58,8 @@ internal sealed class ClusterEntry(
     }
 
     /// <summary>
-    /// Puts this node into service, unless its store lacks data that the cluster expects it to have.
+    /// Puts this node into service. If its store lacks data that the cluster expects it to have, sets
+    /// <see cref="Loss"/> instead, unless the loss is accepted or the store is only in memory.
     /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">

@@ -172,7 +172,7 @@ internal sealed class CapabilitySet
         // owns the key does not share it for these operations.
         var declared = near.Aggregate(KeyOperations.None, (all, grant) => all | grant.Operations);
         return (operations & ~declared) == 0
-            ? $"the other app to list the key under 'shares' with {_function.App}"
+            ? $"the other app to allow this access under 'shares' with {_function.App}"
             : $"{Words(operations)} among the operations of {Declared(near.Contains)}";
     }
 

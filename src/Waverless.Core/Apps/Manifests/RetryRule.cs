@@ -1,7 +1,7 @@
 namespace Waverless.Apps;
 
 /// <summary>
-/// Determines how often a failed event is retried, and with which delays. Values that are null are
+/// Sets the number of attempts for a failed event and the delays between them. Null values are
 /// inherited: a function's rule inherits from the app's rule, and the app's rule from the node's rule.
 /// </summary>
 public sealed record RetryRule

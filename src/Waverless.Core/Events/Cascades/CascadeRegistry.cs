@@ -68,8 +68,8 @@ internal sealed class CascadeRegistry(
     }
 
     /// <summary>
-    /// Returns whether a caller may be waiting for a cascade. Always true for a cascade that began on
-    /// another node.
+    /// Returns whether a caller may be waiting for a cascade. A cascade that began on another node
+    /// counts as awaited unless its id is 0.
     /// </summary>
     public bool IsAwaited(in CascadeRef cascade) => IsForeign(cascade) || Find(cascade) is not null;
 
