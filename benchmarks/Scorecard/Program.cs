@@ -73,6 +73,7 @@ IRow[] rows =
     new PostgresCommitRow(),
     new PostgresRateRow(),
     new PostgresHopsRow(),
+    new PostgresDelegateHopsRow(),
     new PostgresReadRow(),
     new PostgresStopRow(),
     new PostgresLoadRow(),
