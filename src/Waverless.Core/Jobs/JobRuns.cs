@@ -20,6 +20,9 @@ internal sealed class JobRuns(
     bool isShared
 )
 {
+    /// <summary>Time before a status is read for the second time.</summary>
+    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+
     private readonly ConcurrentDictionary<JobId, JobRun> _runs = new();
     private readonly ConcurrentDictionary<JobId, TaskCompletionSource> _changes = new();
     private int _isWatching;
@@ -71,11 +74,47 @@ internal sealed class JobRuns(
         run.Dispose();
     }
 
-    /// <summary>
-    /// Returns a task that completes when <see cref="Changed"/> is next called for the job.
-    /// </summary>
-    public Task WhenChanged(JobId id) =>
-        _changes.GetOrAdd(id, static _ => new TaskCompletionSource()).Task;
+    /// <summary>Waits until a job or workflow has ended, and returns its status.</summary>
+    /// <param name="id">Id that is passed to <see cref="Changed"/> when the status changes.</param>
+    /// <param name="read">Reads the status. Returns null if there is none, which ends the wait.</param>
+    /// <param name="hasEnded">Returns whether a status is final.</param>
+    /// <param name="longestPause">Maximum time between two reads of the status.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    public async ValueTask<T?> WaitAsync<T>(
+        JobId id,
+        Func<ValueTask<T?>> read,
+        Func<T, bool> hasEnded,
+        TimeSpan longestPause,
+        CancellationToken ct
+    )
+        where T : class
+    {
+        try
+        {
+            for (
+                var pause = FirstPause;
+                ;
+                pause = pause * 2 < longestPause ? pause * 2 : longestPause
+            )
+            {
+                // Only changes on this node are signalled, so the status is also polled.
+                var changed = _changes.GetOrAdd(id, static _ => new TaskCompletionSource()).Task;
+                var status = await read();
+                if (status is null || hasEnded(status))
+                {
+                    return status;
+                }
+
+                await Task.WhenAny(changed, tasks.DelayAsync(pause)).OrCancelledAsync(ct);
+            }
+        }
+        finally
+        {
+            // Removes the entry from _changes. Other callers that wait for the same id read the status
+            // and wait again.
+            Changed(id);
+        }
+    }
 
     /// <summary>Resumes the callers that wait for a job, so that they read its status.</summary>
     public void Changed(JobId id)

@@ -11,8 +11,6 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>
     private static readonly TimeSpan ArrivingMax = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-
     /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
 
@@ -58,39 +56,16 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         return (await ReadAsync(parsed, ct)).Job;
     }
 
-    public async ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
-    {
-        if (!JobId.TryParse(id, out var parsed))
-        {
-            return null;
-        }
-
-        try
-        {
-            for (var pause = FirstPause; ; pause = Next(pause))
-            {
-                // WhenChanged signals only for jobs that run on this node, so the status is also
-                // polled.
-                var changed = runs.WhenChanged(parsed);
-                var job = await FindAsync(id, ct);
-                if (job is null or { HasEnded: true })
-                {
-                    return job;
-                }
-
-                await Task.WhenAny(changed, runs.Tasks.DelayAsync(pause)).OrCancelledAsync(ct);
-            }
-        }
-        finally
-        {
-            // Remove the task that WhenChanged registered for the job. This also completes the task,
-            // which is harmless: other callers that await the task read the job's status and wait
-            // again.
-            runs.Changed(parsed);
-        }
-
-        static TimeSpan Next(TimeSpan pause) => pause * 2 < LongestPause ? pause * 2 : LongestPause;
-    }
+    public ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default) =>
+        JobId.TryParse(id, out var parsed)
+            ? runs.WaitAsync(
+                parsed,
+                () => FindAsync(id, ct),
+                static job => job.HasEnded,
+                LongestPause,
+                ct
+            )
+            : default;
 
     public async ValueTask<JobPage> ListAsync(
         JobQuery? query = null,
@@ -171,8 +146,8 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 return found;
             }
 
-            await runs.Tasks.DelayAsync(FirstPause).OrCancelledAsync(ct);
-            waited += FirstPause;
+            await runs.Tasks.DelayAsync(JobRuns.FirstPause).OrCancelledAsync(ct);
+            waited += JobRuns.FirstPause;
         }
     }
 }

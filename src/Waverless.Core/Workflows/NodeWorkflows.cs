@@ -13,7 +13,6 @@ namespace Waverless.Workflows;
 internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
     : IWorkflows
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
     public async ValueTask<string> StartAsync(
@@ -64,50 +63,23 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var address = AddressOf(function);
         await ready.Use().OrCancelledAsync(ct);
         var signal = WorkflowInput.SignalOf(address.Function, id, HomeOf(address, id));
-        try
-        {
-            for (
-                var pause = FirstPause;
-                ;
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause
-            )
-            {
-                // WhenChanged completes only if this node runs the workflow. Another node may run it,
-                // so also poll the workflow's status.
-                var changed = runs.WhenChanged(signal);
-                var workflow = await FindAsync(function, id, ct);
-                if (workflow is null or { HasEnded: true })
-                {
-                    return workflow;
-                }
-
-                await Task.WhenAny(changed, runs.Tasks.DelayAsync(pause)).OrCancelledAsync(ct);
-            }
-        }
-        finally
-        {
-            // Remove the entry that WhenChanged created, so that it does not leak. This also wakes
-            // other callers that wait for the same workflow. They read its status and wait again.
-            runs.Changed(signal);
-        }
+        return await runs.WaitAsync(
+            signal,
+            () => FindAsync(function, id, ct),
+            static workflow => workflow.HasEnded,
+            LongestPause,
+            ct
+        );
     }
 
     public async ValueTask<IReadOnlyList<WorkflowStep>?> ReadHistoryAsync(
         string function,
         string id,
         CancellationToken ct = default
-    )
-    {
-        if (await FindAsync(function, id, ct) is null)
-        {
-            return null;
-        }
-
-        var address = AddressOf(function);
-        var records = new WorkflowRecords(address.Function, id);
-        var history = await records.LoadAsync(ReaderOf(address, id), ct);
-        return WorkflowTimeline.Of(history.Concat(records.Waiting));
-    }
+    ) =>
+        await FindAsync(function, id, ct) is { } workflow
+            ? await ReadStepsAsync(workflow, ct)
+            : null;
 
     public async ValueTask<WorkflowPage> ListAsync(
         WorkflowQuery? query = null,
@@ -167,13 +139,18 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             return await SendAsync(Steer(function, id, WorkflowInputKind.Wake), ct);
         }
 
-        var steps = await ReadHistoryAsync(function, id, ct);
-        if (steps is null or [] || (number != 0 && steps.All(known => known.Number != number)))
+        if (await FindAsync(function, id, ct) is not { } workflow)
         {
             return false;
         }
 
-        if (await FindAsync(function, id, ct) is { Undone: { } undone })
+        var steps = await ReadStepsAsync(workflow, ct);
+        if (steps is [] || (number != 0 && steps.All(known => known.Number != number)))
+        {
+            return false;
+        }
+
+        if (workflow.Undone is { } undone)
         {
             var first = steps
                 .FirstOrDefault(known => known.Number >= Math.Max(1, undone.First))
@@ -229,6 +206,16 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 return result.IsCommitted ? true : throw new KvWriteException(result);
             }
         }
+    }
+
+    private async ValueTask<IReadOnlyList<WorkflowStep>> ReadStepsAsync(
+        Workflow workflow,
+        CancellationToken ct
+    )
+    {
+        var records = new WorkflowRecords(workflow.Function.Function, workflow.Id);
+        var history = await records.LoadAsync(ReaderOf(workflow.Function, workflow.Id), ct);
+        return WorkflowTimeline.Of(history.Concat(records.Waiting));
     }
 
     private static Message Steer(
