@@ -41,6 +41,33 @@ public sealed class WorkflowViewTests
         Assert.DoesNotContain("card of", shown);
     }
 
+    [Fact]
+    public async Task Sensitive_values_are_hidden_in_errors()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddWorkflow(
+                "shop/join",
+                (WorkflowContext flow, Member member) =>
+                    flow.Step<int>(
+                        "check",
+                        () => throw new StepFailedException($"{member.Password} is too weak")
+                    )
+            )
+        );
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+
+        var id = await workflows.StartAsync("shop/join", new Member("ann", "secret"));
+        var ended = await workflows.WaitAsync("shop/join", id);
+
+        Assert.Contains("secret is too weak", ended?.Error);
+        foreach (var path in (string[])["workflows", $"workflows/shop/join/{id}"])
+        {
+            var shown = await node.Client.GetStringAsync(Api + path);
+            Assert.Contains("*** is too weak", shown);
+            Assert.DoesNotContain("secret", shown);
+        }
+    }
+
     private sealed record Member(string Name, [property: Sensitive] string Password);
 
     private sealed record Card([property: Sensitive] string Number);

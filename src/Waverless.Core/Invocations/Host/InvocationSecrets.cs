@@ -15,7 +15,7 @@ internal sealed class InvocationSecrets
 
     private readonly List<string> _values;
 
-    private InvocationSecrets(IEnumerable<string> values) =>
+    public InvocationSecrets(IEnumerable<string> values) =>
         _values = [
             .. values
                 .Where(static value => value.Length >= LengthMin)

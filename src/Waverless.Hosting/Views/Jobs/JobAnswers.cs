@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using Waverless.Jobs;
 using Waverless.Views;
 
@@ -15,7 +13,7 @@ internal sealed class JobAnswers(IJobs jobs)
     /// <summary>Returns a page of the jobs that match the query, newest first.</summary>
     public async ValueTask<ViewAnswer> ListAsync(ViewQuery query, CancellationToken ct)
     {
-        if (!TryRead(query, out var wanted, out var problem))
+        if (!ListFilters.TryRead<JobQuery>(query, With, Expected, out var wanted, out var problem))
         {
             return ViewAnswer.Refuse(ViewAnswer.BadRequest, problem);
         }
@@ -64,57 +62,21 @@ internal sealed class JobAnswers(IJobs jobs)
             $"There is no job '{id}', or its status is no longer kept."
         );
 
-    private static bool TryRead(
-        ViewQuery from,
-        out JobQuery query,
-        [NotNullWhen(false)] out string? problem
-    )
-    {
-        query = new JobQuery();
-        foreach (var (name, value) in from.Arguments)
-        {
-            if (With(query, name, value) is not { } wanted)
-            {
-                problem = $"'{name}={value}' is not a valid filter; expected: {Expected}.";
-                return false;
-            }
-
-            query = wanted;
-        }
-
-        problem = null;
-        return true;
-    }
-
     private static JobQuery? With(JobQuery query, string name, string value) =>
         name switch
         {
             "app" when value.Length > 0 => query with { App = value },
             "function" when value.Length > 0 => query with { Function = value },
-            "state" when StateOf(value) is { } state => query with { State = state },
+            "state" when ListFilters.StateOf<JobState>(value, JobStatusJson.NameOf) is { } state =>
+                query with
+                {
+                    State = state,
+                },
             "after" when JobId.IsKey(value) => query with { After = value },
-            "limit" when Number(value) is >= 1 and <= JobQuery.PageMax and var limit => query with
+            "limit" when ListFilters.LimitOf(value, JobQuery.PageMax) is { } limit => query with
             {
                 Limit = limit,
             },
             _ => null,
         };
-
-    private static JobState? StateOf(string name)
-    {
-        foreach (var state in Enum.GetValues<JobState>())
-        {
-            if (JobStatusJson.NameOf(state) == name)
-            {
-                return state;
-            }
-        }
-
-        return null;
-    }
-
-    private static int? Number(string value) =>
-        int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? number
-            : null;
 }

@@ -1,7 +1,3 @@
-using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
-using Waverless.Apps;
 using Waverless.Nodes;
 using Waverless.Views;
 using Waverless.Workflows;
@@ -18,16 +14,30 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
     /// <summary>Returns a page of the workflows that match the query.</summary>
     public async ValueTask<ViewAnswer> ListAsync(ViewQuery query, CancellationToken ct)
     {
-        if (!TryRead(query, out var wanted, out var problem))
+        if (
+            !ListFilters.TryRead<WorkflowQuery>(
+                query,
+                With,
+                Expected,
+                out var wanted,
+                out var problem
+            )
+        )
         {
             return ViewAnswer.Refuse(ViewAnswer.BadRequest, problem);
         }
 
         var page = await workflows.ListAsync(wanted, ct);
+        var shown = new List<Workflow>();
+        foreach (var workflow in page.Workflows)
+        {
+            shown.Add(await MaskErrorAsync(workflow, ct));
+        }
+
         return ViewAnswer.Of(json =>
         {
             json.WriteStartArray("workflows");
-            foreach (var workflow in page.Workflows)
+            foreach (var workflow in shown)
             {
                 json.WriteStartObject();
                 WorkflowStatusJson.WriteMembers(json, workflow);
@@ -44,19 +54,17 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
     {
         var workflow = await workflows.FindAsync(function, id, ct);
         var steps = workflow is null ? null : await workflows.ReadHistoryAsync(function, id, ct);
-        return steps is null
-            ? Missing(function, id)
-            : ViewAnswer.Of(json =>
-            {
-                WorkflowStatusJson.WriteMembers(json, workflow!);
-                WorkflowStatusJson.WriteHistory(
-                    json,
-                    [.. steps.Select(step => Masked(step, function))],
-                    workflow!.Result is { } result
-                        ? Masked(result.Body, function)
-                        : default(ReadOnlyMemory<byte>?)
-                );
-            });
+        if (steps is null)
+        {
+            return Missing(function, id);
+        }
+
+        var shown = WorkflowMask.Apply(node.Catalog, workflow!, steps);
+        return ViewAnswer.Of(json =>
+        {
+            WorkflowStatusJson.WriteMembers(json, shown.Workflow);
+            WorkflowStatusJson.WriteHistory(json, shown.Steps, shown.Workflow.Result?.Body);
+        });
     }
 
     /// <summary>Starts a workflow and returns its id.</summary>
@@ -124,53 +132,32 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
     }
 
     /// <summary>
-    /// Masks sensitive fields in the input and result of a step. These are the fields that the workflow
-    /// or the called function declares as sensitive.
+    /// Masks sensitive values in the error of a listed workflow. The values are found in its history.
     /// </summary>
-    private WorkflowStep Masked(WorkflowStep step, string function)
+    private async ValueTask<Workflow> MaskErrorAsync(Workflow workflow, CancellationToken ct)
     {
-        var called = step.Kind == "call" ? step.Name : function;
-        return step with
+        if (
+            workflow.Error is null
+            || WorkflowMask.FieldsOf(node.Catalog, workflow.Function) is null
+        )
         {
-            Input = Masked(Masked(step.Input, function), called),
-            Result = Masked(Masked(step.Result, function), called),
-        };
-    }
+            return workflow;
+        }
 
-    private ReadOnlyMemory<byte> Masked(ReadOnlyMemory<byte> payload, string function) =>
-        FunctionAddress.TryParse(function, out var address)
-        && node.Catalog.Current.TryFind(address.App, address.Function, out var found)
-        && found.Sensitive is { } fields
-            ? fields.Apply(new ReadOnlySequence<byte>(payload), contentType: null, found: []).Bytes
-            : payload;
+        var steps = await workflows.ReadHistoryAsync(workflow.Function.ToString(), workflow.Id, ct);
+        return steps is null
+            ? workflow with
+            {
+                Error = null,
+            }
+            : WorkflowMask.Apply(node.Catalog, workflow, steps).Workflow;
+    }
 
     private static ViewAnswer Missing(string function, string id) =>
         ViewAnswer.Refuse(
             ViewAnswer.NotFound,
             $"There is no workflow '{id}' of '{function}', or its status is no longer kept."
         );
-
-    private static bool TryRead(
-        ViewQuery from,
-        out WorkflowQuery query,
-        [NotNullWhen(false)] out string? problem
-    )
-    {
-        query = new WorkflowQuery();
-        foreach (var (name, value) in from.Arguments)
-        {
-            if (With(query, name, value) is not { } wanted)
-            {
-                problem = $"'{name}={value}' is not a valid filter; expected: {Expected}.";
-                return false;
-            }
-
-            query = wanted;
-        }
-
-        problem = null;
-        return true;
-    }
 
     private static WorkflowQuery? With(WorkflowQuery query, string name, string value) =>
         name switch
@@ -183,31 +170,18 @@ internal sealed class WorkflowAnswers(IWorkflows workflows, Node node)
                     Function = function,
                 },
             "function" when value.Length > 0 => query with { Function = value },
-            "state" when StateOf(value) is { } state => query with { State = state },
+            "state"
+                when ListFilters.StateOf<WorkflowState>(value, WorkflowStatusJson.NameOf)
+                    is { } state => query with
+            {
+                State = state,
+            },
             "after" when value.Length > 0 => query with { After = value },
-            "limit" when Number(value) is >= 1 and <= WorkflowQuery.PageMax and var limit =>
+            "limit" when ListFilters.LimitOf(value, WorkflowQuery.PageMax) is { } limit =>
                 query with
                 {
                     Limit = limit,
                 },
             _ => null,
         };
-
-    private static WorkflowState? StateOf(string name)
-    {
-        foreach (var state in Enum.GetValues<WorkflowState>())
-        {
-            if (WorkflowStatusJson.NameOf(state) == name)
-            {
-                return state;
-            }
-        }
-
-        return null;
-    }
-
-    private static int? Number(string value) =>
-        int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? number
-            : null;
 }
