@@ -1,4 +1,4 @@
-//! Greets the caller and stores the last name in a key. app.yaml defines the triggers.
+//! Greets the caller and stores the latest name in a key. app.yaml defines the triggers.
 
 mod waverless;
 
