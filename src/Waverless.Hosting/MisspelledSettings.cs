@@ -4,8 +4,8 @@ using Waverless.Apps.Reading;
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Finds settings whose names are almost those of known settings. The configuration binder ignores
-/// such settings. Other unknown names are not reported, because the host may use them itself.
+/// Finds misspelled setting names, which the configuration binder silently ignores. Reports only
+/// names that resemble a known setting, because other names may belong to the host.
 /// </summary>
 internal static class MisspelledSettings
 {

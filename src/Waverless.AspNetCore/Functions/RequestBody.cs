@@ -9,12 +9,18 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Functions;
 
-/// <summary>
-/// The body of a request to a function. An uncompressed body with a declared length of at most
-/// <see cref="BufferedBytesMax"/> bytes is passed as bytes if the server has already received it. In a
-/// cluster, such a body is always read before the node accepts the call. Any other body is a stream,
-/// which is read up to the function's size limit after the node has accepted the call.
-/// </summary>
+/// <summary>The body of a request to a function, as bytes or as a stream.</summary>
+/// <remarks>
+/// <para>
+/// A body is short if it is uncompressed and declares a length of at most
+/// <see cref="BufferedBytesMax"/> bytes. A short body is passed as bytes if it has already arrived.
+/// In a cluster, the node always reads a short body before it accepts the call.
+/// </para>
+/// <para>
+/// Any other body is a stream. The stream is read after the node accepts the call, up to the
+/// function's size limit.
+/// </para>
+/// </remarks>
 internal readonly struct RequestBody
 {
     /// <summary>
@@ -37,9 +43,9 @@ internal readonly struct RequestBody
     /// <summary>Opens the body of a request.</summary>
     /// <param name="context">The request.</param>
     /// <param name="kind">
-    /// Kind of the instance that runs the function. Only <see cref="InstanceKind.Owned"/> instances
-    /// read directly from the server's buffer, because they stop reading when the invocation ends.
-    /// Other kinds get a copy, because they may keep running after the deadline, as delegates can.
+    /// Kind of the instance that runs the function. <see cref="InstanceKind.Owned"/> instances read
+    /// directly from the server's buffer. Other kinds get a copy, because they can keep reading after
+    /// the invocation has ended.
     /// </param>
     public static RequestBody Open(HttpContext context, InstanceKind kind)
     {

@@ -6,9 +6,8 @@ using System.Text.RegularExpressions;
 namespace Waverless.Cli.Diagnosis;
 
 /// <summary>
-/// Removes values that look like secrets from JSON, because logs and error messages may contain
-/// secrets. JSON strings are unescaped before they are searched, because nodes write quotation marks
-/// as <c>\u0022</c>.
+/// Removes likely secrets from JSON, such as passwords in logs and error messages. Strings are
+/// unescaped first, because nodes write quotation marks as <c>\u0022</c>.
 /// </summary>
 /// <param name="key">API key of the caller, which is removed too. Null if there is none.</param>
 internal sealed partial class SecretRedactor(string? key)

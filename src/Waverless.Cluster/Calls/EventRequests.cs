@@ -85,8 +85,8 @@ internal sealed class EventRequests(
         wire.Value = null;
         if (!function.Gate.TryEnter())
         {
-            // The event must wait for a free slot. Discard the key's value that was sent with the
-            // event, because the value would use memory in the meantime and could become outdated.
+            // The event must wait for a free slot. Discard the prefetched value, because it would
+            // occupy memory and could become outdated during the wait.
             value = null;
             if (await WaitAsync(function, ct) is { } refused)
             {
@@ -95,9 +95,9 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // Restart the timeout, so that the wait for a slot does not shorten the function's
-                // run. If the function is still running when the reply is due, this node replies that
-                // the function is overdue, and the sender asks for the outcome later.
+                // Restart the timeout, so that the wait for a slot does not count against it. The
+                // function may then outlast the request. In that case, this node replies that the
+                // function is overdue, and the sender asks for the outcome later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

@@ -25,8 +25,8 @@ internal sealed class ShardLeases
     private static readonly TimeSpan DoubtfulAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Maximum time that the lease renewal loop waits for a database operation other than the renewal
-    /// itself. A node that has failed during a transaction can block these operations.
+    /// Timeout for the database operations of the lease renewal loop, except the renewal itself. The
+    /// open transaction of a failed node can block these operations.
     /// </summary>
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(2);
 

@@ -18,8 +18,8 @@ internal readonly record struct MergedDeadLetters(
         int limit
     )
     {
-        // If a node has another page, its remaining dead letters may sort before those that other nodes
-        // returned. The merged page therefore ends at the lowest id at which any node's page was cut off.
+        // End the merged page where the first incomplete page ends. Beyond that id, the merged page
+        // could miss dead letters that a node has not returned yet.
         var ends = pages.Select(item => item.Page.Next).OfType<DeadLetterId>().ToList();
         var letters = pages
             .SelectMany(item => item.Page.Letters.Select(letter => (item.Node, Letter: letter)))

@@ -5,9 +5,9 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// Implements the SWIM membership protocol with suspicions, the extensions of Lifeguard, and
-/// exchanges of whole views. The class is a state machine: its inputs are the time and received
-/// messages, and its outputs are the messages to send. Not thread-safe.
+/// Implements the SWIM membership protocol with suspicion, the Lifeguard extensions and full state
+/// exchange. This state machine takes the time and received messages as input, and outputs the
+/// messages to send. Not thread-safe.
 /// </summary>
 internal sealed class MembershipProtocol
 {
@@ -274,9 +274,9 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>
-    /// Raises this node's boot number if a ping expects a higher one. A boot number identifies one
-    /// start of a node, so the higher number belongs to an earlier process of this node. That process
-    /// must have ended, because the current process listens on the same address.
+    /// Raises this node's boot number if a ping expects a higher one. The higher number belongs to an
+    /// earlier process of this node. That process has ended, because the current process is using its
+    /// address.
     /// </summary>
     private void OutbidIfOver(ulong boot)
     {

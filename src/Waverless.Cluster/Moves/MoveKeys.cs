@@ -21,10 +21,12 @@ internal static class MoveKeys
     public static string MemberOf(NodeId node) => MemberPrefix + node;
 
     /// <summary>
-    /// Returns the key of a node's registration, which the node writes when it starts to watch the
-    /// placement map. A shard move succeeds only if the registrations of its source and target nodes
-    /// are unchanged. Before a node deletes partitions of an unfinished move, it registers again to
-    /// make that move fail.
+    /// Returns the key of a node's registration. A node registers when it starts watching the
+    /// placement map.
     /// </summary>
+    /// <remarks>
+    /// A shard move fails if its source or target node registers again. A node uses this to abort an
+    /// unfinished move before it deletes the partitions of that move.
+    /// </remarks>
     public static string GreetingOf(NodeId node) => "greeting/" + node;
 }

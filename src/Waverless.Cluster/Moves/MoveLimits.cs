@@ -66,15 +66,14 @@ internal static class MoveLimits
     public static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Maximum time that a newly started coordinator waits for missing node records before it moves
-    /// shards. Running nodes restore their own records if the metadata has lost them.
+    /// Maximum time that a new coordinator process delays shard moves while node records are missing.
+    /// The delay gives running nodes time to restore their records in the metadata.
     /// </summary>
     public static readonly TimeSpan SettleMax = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Minimum interval at which a node increments <see cref="NodeNotes.Start"/> in its store and in
-    /// the metadata. Comparing the two values detects a data folder that was restored from an older
-    /// copy.
+    /// Minimum interval between increments of <see cref="NodeNotes.Start"/>. The node saves this
+    /// counter in both its store and the metadata to detect a data folder restored from an old copy.
     /// </summary>
     public static readonly TimeSpan CountEvery = TimeSpan.FromMinutes(1);
 

@@ -4,14 +4,14 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Placement;
 
 /// <summary>
-/// Tracks the owner of each partition according to this node's placement map, and whether this node
-/// currently serves the partitions that it owns. Thread-safe. Lookups neither lock nor allocate.
+/// Tracks the owner of each partition, based on this node's placement map. Also tracks whether this
+/// node is serving its own partitions. Thread-safe. Lookups neither lock nor allocate.
 /// </summary>
 /// <param name="self">The id of this node.</param>
 /// <param name="coordinator">
-/// The owner of the cluster's metadata, which is independent of the map.
+/// The node that owns the cluster's metadata, regardless of the map.
 /// </param>
-/// <param name="map">The first map.</param>
+/// <param name="map">The initial placement map.</param>
 internal sealed class PartitionOwners(NodeId self, NodeId coordinator, PlacementMap map)
 {
     private readonly Lock _lock = new();

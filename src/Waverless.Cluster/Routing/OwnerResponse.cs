@@ -7,12 +7,8 @@ namespace Waverless.Cluster.Routing;
 /// <param name="Reply">The reply. Null if there is none.</param>
 /// <param name="IsHere">Whether this node owns the partition now.</param>
 /// <param name="Failure">The error of the owner's store. Null if the store did not fail.</param>
-/// <param name="MayHaveBegun">
-/// Whether an attempt without a reply may have had an effect.
-/// </param>
-/// <param name="Why">
-/// The reason why there is no reply, as a message. Null if there is a reply.
-/// </param>
+/// <param name="MayHaveBegun">Whether an unanswered attempt may have taken effect.</param>
+/// <param name="Why">Message that explains the missing reply. Null if there is a reply.</param>
 internal readonly record struct OwnerResponse<T>(
     T? Reply,
     bool IsHere,

@@ -126,8 +126,8 @@ internal sealed class RemotePartitions(OwnerClient home)
     }
 
     /// <summary>
-    /// Sends the partition's owner a request to close a snapshot. If the request is lost, the owner
-    /// closes the idle snapshot later, when the owner opens another snapshot.
+    /// Asks the partition's owner to close a snapshot. A lost request is harmless: the owner closes
+    /// idle snapshots when it opens a new one.
     /// </summary>
     public void Close(PartitionId p, ulong snapshot) =>
         home.Peers.Post(

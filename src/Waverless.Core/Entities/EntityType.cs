@@ -65,10 +65,13 @@ public sealed class EntityType<T>
     internal ImmutableArray<EntityIndex<T>> Indexes { get; }
 
     /// <summary>
-    /// Names of the indexes, plus the entity version if the type has a migration. The stored entities
-    /// are up to date if the <see cref="IndexState"/> contains the same list. Computed lazily,
-    /// because the type's migration might not be initialized yet when the constructor runs.
+    /// The index names, plus the entity version if the type has a migration. Stored entities are up
+    /// to date if <see cref="IndexState"/> contains the same list.
     /// </summary>
+    /// <remarks>
+    /// The list is computed lazily, because the migration may be initialized after the constructor
+    /// runs.
+    /// </remarks>
     internal IReadOnlyList<string> Parts =>
         field ??=
             Version == EntityVersion.First

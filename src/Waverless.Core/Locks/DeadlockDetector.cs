@@ -99,8 +99,8 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // Clear the Blocked property of the invocation and its callers only if the wait succeeded.
-        // After a failed wait, their timeout errors use the property to report the cause.
+        // After a successful wait, clear Blocked on the invocation and its callers. After a failed
+        // wait, keep the property, because their timeout errors use it to report the cause.
         var waiter = isGranted ? wait.Waiter : null;
         for (; waiter is not null; waiter = waiter.Parent)
         {
@@ -182,9 +182,8 @@ internal sealed class DeadlockDetector(
     }
 
     /// <summary>
-    /// Finds a deadlock. First removes from <paramref name="waits"/> every invocation that no other
-    /// invocation in the list blocks, until no more can be removed. Returns null if there is no
-    /// deadlock.
+    /// Finds a deadlock. Returns null if there is none. Removes invocations from
+    /// <paramref name="waits"/> until each remaining invocation is blocked by another in the list.
     /// </summary>
     private static (BlockedInvocation Wait, string Deadlock)? FindCircle(
         List<BlockedInvocation> waits
@@ -209,8 +208,8 @@ internal sealed class DeadlockDetector(
     }
 
     /// <summary>
-    /// Finds a cycle by following the chain from each waiting invocation to the invocation that
-    /// blocks it. Returns null if the chain breaks because a lock was released in the meantime.
+    /// Finds a cycle by following each waiting invocation to its blocker. Returns null if a lock on
+    /// that path has been released in the meantime.
     /// </summary>
     private static (BlockedInvocation Wait, string Deadlock)? Follow(
         List<BlockedInvocation> waits,

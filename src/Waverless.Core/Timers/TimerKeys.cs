@@ -3,12 +3,17 @@ using Waverless.Kv;
 
 namespace Waverless.Timers;
 
-/// <summary>
-/// Creates and parses the keys of timers in the system area. The record under <c>timer/</c>
-/// contains the timer and its next occurrence. The record under <c>alarm/</c> is empty and expires
-/// at the next occurrence, which wakes the node. The prefix is followed by <c>d/</c> for timers
-/// declared by a manifest or <c>c/</c> for timers set by code, and by the name of the timer.
-/// </summary>
+/// <summary>Creates and parses the keys of timers in the system area.</summary>
+/// <remarks>
+/// <para>
+/// Each timer has two records. The <c>timer/</c> record holds the timer and its next occurrence. The
+/// empty <c>alarm/</c> record expires at that occurrence and wakes the node.
+/// </para>
+/// <para>
+/// Both keys end with <c>d/</c> (declared in a manifest) or <c>c/</c> (set by code), followed by the
+/// timer's name.
+/// </para>
+/// </remarks>
 internal static class TimerKeys
 {
     /// <summary>

@@ -29,8 +29,8 @@ public interface IClusterNodes
     Task LeaveAsync(NodeId? node = null, CancellationToken ct = default);
 
     /// <summary>
-    /// Creates a token that lets one host join the cluster once, as a node with a predefined id.
-    /// Only available on a host that has the private key of the cluster's authority.
+    /// Creates a one-time token that lets a host join the cluster with a predefined node id. The
+    /// current host must have the private key of the cluster's certificate authority.
     /// </summary>
     /// <param name="lifetime">
     /// Time until the token expires: more than 0, at most 7 days. Null for 1 hour.

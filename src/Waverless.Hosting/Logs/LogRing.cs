@@ -69,9 +69,8 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     }
 
     /// <summary>
-    /// Returns the stored entries after the given number, oldest first. Returns all stored entries
-    /// if the number is higher than the last one, because it then comes from an earlier run of the
-    /// node.
+    /// Returns the stored entries after <paramref name="number"/>, oldest first. A number beyond the
+    /// newest entry comes from before a restart of the node, so all stored entries are returned.
     /// </summary>
     public List<LogLine> After(long number)
     {

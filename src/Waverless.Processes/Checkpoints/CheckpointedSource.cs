@@ -7,9 +7,8 @@ using Waverless.Processes.Starting;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Starts the first process of an app version normally, creates a checkpoint of it when it is idle,
-/// and restores all later processes from the checkpoint, even after a restart of the node.
-/// Thread-safe.
+/// Starts the processes of an app version from a checkpoint. The first process starts normally and is
+/// checkpointed when it is idle. The checkpoint survives restarts of the node. Thread-safe.
 /// </summary>
 /// <param name="plan">
 /// Command for a normal start. Its environment variables contain the path of the

@@ -6,11 +6,11 @@ using Waverless.Processes.Starting;
 
 namespace Waverless.Processes.Checkpoints;
 
-/// <summary>
-/// Creates checkpoints with CRIU. Each restored process runs in its own PID namespace. Its process
-/// id is therefore always free, several processes can be restored from one checkpoint, and all
-/// child processes end with the first process of the namespace. Thread-safe.
-/// </summary>
+/// <summary>Creates checkpoints with CRIU. Thread-safe.</summary>
+/// <remarks>
+/// Each restored process runs in its own PID namespace, so one checkpoint can be restored several
+/// times without process id conflicts. When a restored process exits, its child processes end too.
+/// </remarks>
 /// <param name="log">Logger that reports once whether CRIU is available.</param>
 internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
 {
@@ -20,11 +20,13 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     private static readonly string? _unshare = SystemProgram.Find("unshare");
 
     /// <summary>
-    /// Options that make the JVM map its class data sharing (CDS) archive at the default address. At
-    /// a random address, the JVM would copy the archived classes, which adds 7 MB to the checkpoint.
-    /// Address randomization has no benefit here, because all restored processes would have the same
-    /// address. The first option makes older JVMs ignore unknown options.
+    /// JVM options that map the class data sharing (CDS) archive at its default address. This makes
+    /// the checkpoint 7 MB smaller, because the JVM does not copy the archived classes.
     /// </summary>
+    /// <remarks>
+    /// A random address would add no security, because all restored processes would share it. The
+    /// first option makes older JVMs ignore unknown options.
+    /// </remarks>
     private static readonly string[] _java =
     [
         "-XX:+IgnoreUnrecognizedVMOptions",

@@ -25,13 +25,20 @@ internal static class Schema
         SELECT to_regclass(quote_ident(current_schema()) || '.wv_record') IS NOT NULL
         """;
 
-    /// <summary>
-    /// SQL that creates the tables. Log entries are not compressed, because they are soon deleted.
-    /// Pages of the partition and node tables are only half full, so that an updated row stays on its
-    /// page and the index does not change. A partition's epoch and checkpoint columns are part of a
-    /// unique index. An update of these columns therefore waits for statements that have locked the
-    /// row with FOR KEY SHARE, and later statements see the update.
-    /// </summary>
+    /// <summary>SQL that creates the tables.</summary>
+    /// <remarks>
+    /// <para>
+    /// Log entries are short-lived, so they are not compressed.
+    /// </para>
+    /// <para>
+    /// The partition and node tables fill their pages only halfway. An updated row then stays on its
+    /// page, and the index does not change.
+    /// </para>
+    /// <para>
+    /// A partition's epoch and checkpoint columns are part of a unique index. This makes an update of
+    /// these columns wait for FOR KEY SHARE locks on the row. Later statements see the update.
+    /// </para>
+    /// </remarks>
     public static readonly string Create = $"""
         CREATE TABLE IF NOT EXISTS wv_cluster (
             one boolean PRIMARY KEY DEFAULT true CHECK (one),

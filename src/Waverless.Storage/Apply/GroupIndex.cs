@@ -3,9 +3,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Finds the newest record of a key in the commits that are accepted but not written yet. These
-/// commits form a group that is written in one batch. The index is built only when a later commit of
-/// the group needs it. Not thread-safe.
+/// Finds the newest record of a key in a group of accepted commits that has not been written yet. The
+/// index is built on first use. Not thread-safe.
 /// </summary>
 internal sealed class GroupIndex(RecordBatch batch)
 {

@@ -5,10 +5,13 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Limits the length of a partition's change log. Old records are deleted in large batches and off
-/// the commit path. The log's floor (the newest removed revision) is raised before the records are
-/// deleted, so that readers do not mistake a gap for the start of the log.
+/// Limits the length of a partition's change log by deleting old records in large batches, outside
+/// the commit path.
 /// </summary>
+/// <remarks>
+/// The trimmer first raises the log's floor (the newest removed revision) and then deletes the
+/// records. Readers therefore never mistake a gap for the start of the log.
+/// </remarks>
 internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys)
 {
     private const int StepsPerLog = 8;
@@ -36,11 +39,13 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
     }
 
     /// <summary>
-    /// Trims the change log by adding deletions to <paramref name="batch"/>, if the change log
-    /// exceeds its limit by at least an eighth. Used for partitions with a shared log, because that
-    /// log must contain every change of the partition, including these deletions. Returns the revision
-    /// up to which the change log is trimmed after the batch is written.
+    /// Adds deletions to <paramref name="batch"/> if the change log exceeds its limit by at least an
+    /// eighth. Returns the newest revision that is removed once the batch is written.
     /// </summary>
+    /// <remarks>
+    /// Partitions with a shared log use this method, because the shared log must also record the
+    /// deletions.
+    /// </remarks>
     public ulong TrimInto(RecordBatch batch, PartitionState state)
     {
         if (state.LastRevision - state.ChangeLogFloor >= (ulong)(_kept + _step))

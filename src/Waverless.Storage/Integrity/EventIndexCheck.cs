@@ -6,10 +6,12 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Integrity;
 
 /// <summary>
-/// Checks that every event record can be decoded and is reachable through the function registry. An
-/// event would never run if its function has no registry entry, or if the event is positioned before
-/// the cursor that is stored in that entry.
+/// Checks that every event record can be decoded and that the function registry leads to it.
 /// </summary>
+/// <remarks>
+/// An event never runs if its function has no registry entry, or if the entry's cursor is already
+/// past the event.
+/// </remarks>
 internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
 {
     private readonly Dictionary<byte[], EventPosition> _firsts = new(SpanKeyComparer.Instance);

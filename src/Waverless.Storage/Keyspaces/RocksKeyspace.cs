@@ -140,9 +140,9 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
             : 0;
 
     /// <summary>
-    /// Returns the outcome of a failed write. If the disk is full, the log record is incomplete and
-    /// is never replayed, so nothing took effect. After any other error the log may contain the
-    /// whole record, so the outcome is unknown until the store is opened again.
+    /// Returns the outcome of a failed write. A write to a full disk has no effect, because its
+    /// incomplete log record is never replayed. After any other error, the record may be complete, so
+    /// the outcome is unknown until the store is reopened.
     /// </summary>
     private static WriteOutcome Failure(RocksDbException e) =>
         e.Kind == NativeErrorKind.OutOfSpace

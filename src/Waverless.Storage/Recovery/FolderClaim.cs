@@ -3,10 +3,12 @@ using System.Collections.Concurrent;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// Checks that no other engine has a store open, before any file of the store is read. Other processes
-/// are detected through RocksDB's lock file. Stores that this process has open are tracked in memory
-/// instead, because opening and closing the lock file would release this process's lock on it.
+/// Checks that no other engine is using a store, before any file of the store is read.
 /// </summary>
+/// <remarks>
+/// RocksDB's lock file reveals other processes. This process tracks its own stores in memory, because
+/// opening and closing the lock file would release the lock.
+/// </remarks>
 internal sealed class FolderClaim : IDisposable
 {
     private static readonly ConcurrentDictionary<string, bool> OpenHere = new(

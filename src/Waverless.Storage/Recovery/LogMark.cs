@@ -5,11 +5,12 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// A small marker file that records how far the write-ahead log must extend. RocksDB stops reading at
-/// the first damaged record, so without the marker a damaged log would look like a shorter one. A
-/// timer writes the marker at most 20 ms after a commit, so that commits do not wait for this write.
-/// Thread-safe.
+/// A small marker file that records the expected end of the write-ahead log. Thread-safe.
 /// </summary>
+/// <remarks>
+/// RocksDB stops reading at the first damaged record. Without the marker, a damaged log would look
+/// like a shorter log. Commits do not wait for the marker: a timer writes it at most 20 ms later.
+/// </remarks>
 internal sealed class LogMark : IDisposable
 {
     /// <summary>Name of the file.</summary>

@@ -5,9 +5,9 @@ using Waverless.AspNetCore.Problems;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Authorizes requests to the management routes, which can run code on the node. A known key allows
-/// what its role permits. Requests without a key are allowed only from this machine, and not from
-/// web pages of other sites.
+/// Authorizes requests to the management routes, which can run code on the node. A request with an
+/// API key gets that key's role. A request without a key must come from this machine and must not be
+/// a cross-site request.
 /// </summary>
 internal sealed class ManagementGuard(
     WaverlessHttpOptions options,

@@ -3,9 +3,8 @@ using Waverless.Cli.Terminals;
 namespace Waverless.Cli.Dev.Logs;
 
 /// <summary>
-/// Prints the log entries of all nodes a few times per second. Failures come first, and equal
-/// entries are combined in one line, so that many calls neither hide failures nor slow down the
-/// nodes.
+/// Prints the log entries of all nodes a few times per second. Prints failures first and merges
+/// identical entries, so that heavy traffic neither hides failures nor slows down the nodes.
 /// </summary>
 internal sealed class LiveLog : ILogSink, IAsyncDisposable
 {
@@ -69,9 +68,9 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     public void Show() => Show(isLast: true);
 
     /// <summary>
-    /// Holds back an app's log entries until the returned object is disposed, each for at most
-    /// <see cref="HoldMax"/>. Failures are not held back. Used during a reload: if the app's process
-    /// fails, the failure message is printed before the process's last output.
+    /// Delays an app's log entries until the returned object is disposed, for at most
+    /// <see cref="HoldMax"/> each. Failures are not delayed, so a failed reload prints its error
+    /// before the process's last output.
     /// </summary>
     public IDisposable Hold(string app)
     {

@@ -4,11 +4,13 @@ namespace Waverless.Cluster.Membership;
 internal static class BootConflict
 {
     /// <summary>
-    /// Returns whether a conflicting process has certainly ended. A conflicting process has this
-    /// node's id and a higher boot number. It has ended if it is marked as down, has left, or used
-    /// the address on which this node now listens. If the result is true, this node takes an even
-    /// higher boot number. Otherwise, this node stops.
+    /// Returns whether another process with this node's id and a higher boot number has ended. This
+    /// is certain if that process is marked as down, has left, or used this node's current address.
     /// </summary>
+    /// <remarks>
+    /// If the other process has ended, this node raises its own boot number. Otherwise, this node
+    /// stops.
+    /// </remarks>
     public static bool IsOver(MemberRecord other, MemberRecord self) =>
         other.Profile.Address == self.Profile.Address || !other.IsPresent;
 }

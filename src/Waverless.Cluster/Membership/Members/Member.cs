@@ -4,8 +4,8 @@ namespace Waverless.Cluster.Membership;
 /// <param name="State">The state of the member.</param>
 /// <param name="Boot">The boot number of the member. It is higher after each restart.</param>
 /// <param name="Incarnation">
-/// The number of times since its start that the member has changed its profile or refuted a report
-/// about its state.
+/// Increases when the member changes its profile or refutes a report about its state. Resets when the
+/// member restarts.
 /// </param>
 /// <param name="Profile">The profile that the member has announced.</param>
 /// <param name="Since">

@@ -27,13 +27,12 @@ internal sealed class MemberClaims(
     /// <summary>Callback that probes a member which is marked as down but may be running.</summary>
     public Action<TimeSpan, MemberEntry>? TryAgain { get; set; }
 
-    /// <summary>Processes a claim.</summary>
+    /// <summary>Processes a claim about the state of a member.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="claim">The claim.</param>
     /// <param name="accuses">
-    /// Whether to accept the sender's claims that other nodes are down. Such claims are not
-    /// accepted from a node that is itself marked as down, because it may be the one that is
-    /// disconnected.
+    /// Whether the sender may report other nodes as down. False if the sender is itself marked as
+    /// down, because the sender may be the disconnected node.
     /// </param>
     /// <param name="why">The source of the claim, for the log.</param>
     public void Take(TimeSpan now, MemberRecord claim, bool accuses, string why)

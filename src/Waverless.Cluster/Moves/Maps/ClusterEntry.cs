@@ -6,9 +6,7 @@ using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 
 namespace Waverless.Cluster.Moves;
 
-/// <summary>
-/// Puts this node into service, unless its store lacks data that the cluster expects it to have.
-/// </summary>
+/// <summary>Puts this node into service after checking that its store has not lost data.</summary>
 /// <param name="store">The cluster's metadata.</param>
 /// <param name="notes">The data that the node stores about itself.</param>
 /// <param name="self">This node.</param>
@@ -58,12 +56,12 @@ internal sealed class ClusterEntry(
     }
 
     /// <summary>
-    /// Puts this node into service. If its store lacks data that the cluster expects it to have, sets
-    /// <see cref="Loss"/> instead, unless the loss is accepted or the store is only in memory.
+    /// Puts this node into service. If the node's store has lost data, sets <see cref="Loss"/>
+    /// instead. Accepted losses and losses of in-memory stores do not keep the node out of service.
     /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">
-    /// Whether the node was in service before, even if its store has no record of it.
+    /// Whether the node has been in service before, regardless of what its store contains.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The metadata or the node's disk failed.</exception>
@@ -119,8 +117,8 @@ internal sealed class ClusterEntry(
     }
 
     /// <summary>
-    /// Restores node records that the metadata has lost. Existing records are not changed, except
-    /// those without a store id.
+    /// Restores node records that are missing from the metadata. Replaces an existing record only to
+    /// add its missing store id.
     /// </summary>
     /// <param name="members">The node records that this node has read before.</param>
     /// <param name="isCoordinator">Whether this node stores the metadata.</param>

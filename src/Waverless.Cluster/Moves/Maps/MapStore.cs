@@ -57,10 +57,16 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the placement map if three conditions hold. The stored map still has the revision
-    /// <paramref name="number"/>. No node in <paramref name="greetings"/> has registered again. The
-    /// record of <paramref name="target"/>, the node that receives shards, is unchanged.
+    /// Replaces the placement map unless the map or the given node records have changed.
     /// </summary>
+    /// <param name="map">The new map.</param>
+    /// <param name="number">Expected revision of the stored map.</param>
+    /// <param name="greetings">Expected revisions of node registrations.</param>
+    /// <param name="target">
+    /// The node that receives shards, and the expected revision of its record. Null to skip this
+    /// check.
+    /// </param>
+    /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<CommitStatus> ReplaceMapAsync(
         PlacementMap map,
@@ -146,9 +152,9 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the record of a node. Returns false if the outcome is unknown, or if the stored
-    /// record has changed since it was read. Also returns false if the record of the node in
-    /// <paramref name="other"/> has changed. The caller must then read the records again.
+    /// Replaces the record of a node. Returns false if the outcome is unknown, or if this record or
+    /// the record of <paramref name="other"/> has changed since it was read. The caller must then
+    /// read the records again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> PutMemberAsync(

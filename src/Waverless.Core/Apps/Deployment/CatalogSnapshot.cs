@@ -3,9 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Apps;
 
 /// <summary>
-/// An immutable snapshot of all deployed apps. Each operation reads the catalog's current snapshot
-/// once. A deployment rebuilds only the changed parts of the snapshot, because the time for a
-/// deployment is part of an app's cold start.
+/// An immutable snapshot of all deployed apps. Each operation reads the current snapshot once. A
+/// deployment rebuilds only the changed parts, to keep cold starts short.
 /// </summary>
 internal sealed class CatalogSnapshot
 {
@@ -69,9 +68,8 @@ internal sealed class CatalogSnapshot
     }
 
     /// <summary>
-    /// Creates the snapshot that follows the change of one app. Only two groups of triggers can change:
-    /// triggers on that app's keys, and triggers that its old or new version declares on keys of other
-    /// apps.
+    /// Creates the next snapshot after one app has changed. Rebuilds only the triggers of that app
+    /// and of the apps whose keys its old or new version watches.
     /// </summary>
     private CatalogSnapshot Next(
         Dictionary<string, DeployedApp> apps,

@@ -22,15 +22,14 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     public bool ValueAtEvent { get; init; }
 
     /// <summary>
-    /// For a trigger on another app's keys, the key patterns that the other app shares with the
-    /// function's app. Uninitialized for a trigger on the keys of the function's own app, because
-    /// these keys need not be shared.
+    /// Key patterns that the watched app shares with the function's app. Uninitialized if the trigger
+    /// watches the keys of the function's own app.
     /// </summary>
     public ImmutableArray<AppShare> Shares { get; init; }
 
     /// <summary>
-    /// Other triggers of the same function that take precedence. This trigger ignores the keys that
-    /// one of them matches, so that one change starts the function only once.
+    /// Triggers of the same function that take precedence over this trigger. This trigger ignores the
+    /// keys that they match, so a change starts the function only once.
     /// </summary>
     public ImmutableArray<TriggerTarget> Rivals { get; init; } = [];
 

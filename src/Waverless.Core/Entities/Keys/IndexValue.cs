@@ -1,9 +1,9 @@
 namespace Waverless.Entities.Keys;
 
 /// <summary>
-/// Encodes values as valid UTF-8 whose bytes sort in the order of the values. Every value ends with
-/// <see cref="End"/>, which is smaller than all bytes of a value, so that several values can follow
-/// each other.
+/// Encodes values as valid UTF-8 that sorts in the same order as the values. Each value ends with
+/// <see cref="End"/>. This byte sorts before all other bytes of a value, so concatenated values also
+/// sort correctly.
 /// </summary>
 internal static class IndexValue
 {

@@ -8,19 +8,18 @@ namespace Waverless.Events;
 /// </summary>
 /// <remarks>
 /// <para>
-/// A dead letter is kept for the node's retention time, 14 days by default. When the dead letters
-/// of an app reach their size limit, functions whose events fail are suspended, and no dead letter
-/// is deleted.
+/// A dead letter is kept for the node's retention time, 14 days by default. If an app's dead letters
+/// reach their size limit, none is deleted. Instead, the node suspends each function whose event
+/// fails.
 /// </para>
 /// <para>
-/// Replaying a dead letter creates a new event with the full number of attempts and a cascade of
-/// its own. The event keeps its identity and error history, but not its place in the order of
-/// events. A parked event runs before the later events of its key, which have waited for it.
+/// Replaying a dead letter creates a new event with all its attempts and its own cascade. The event
+/// keeps its identity and error history, but loses its place in the event order. A replayed parked
+/// event runs before the later events of its key.
 /// </para>
 /// <para>
-/// In a cluster, each node manages the dead letters of the partitions that it owns. The dead
-/// letters of nodes that are down are not listed or changed. If a running node does not respond,
-/// the methods throw a <see cref="StorageException"/>.
+/// In a cluster, each node manages the dead letters of its own partitions. The methods skip nodes
+/// that are down. They throw a <see cref="StorageException"/> if a running node does not respond.
 /// </para>
 /// </remarks>
 public interface IDeadLetters

@@ -6,9 +6,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// The events of one function in one partition. Events with the same ordering key run in order, and
-/// other events run in parallel. The lane starts one processing loop (a drain) per runnable event on
-/// the <see cref="LaneDispatcher"/>, up to a limit. A drain takes events until none is left.
+/// Runs the events of one function in one partition. Events with the same ordering key run in order,
+/// and other events run in parallel. Each runnable event starts a processing loop (a drain) on the
+/// <see cref="LaneDispatcher"/>, up to <see cref="DrainsMax"/>. A loop runs until no event is left.
 /// </summary>
 internal sealed class FunctionLane : IDisposable
 {
@@ -22,9 +22,9 @@ internal sealed class FunctionLane : IDisposable
     private const int LookOutsMax = 100;
 
     /// <summary>
-    /// If the lane has been idle for this long, it starts a processing loop early, while the commit
-    /// of the next event is still being written. After a shorter idle time, the threads that run
-    /// events are still awake, so an early start saves no time.
+    /// Idle time after which the lane starts a processing loop early, while the next event is still
+    /// being committed. After a shorter idle time, the worker threads are still awake, so an early
+    /// start gains nothing.
     /// </summary>
     private static readonly TimeSpan AsleepAfter = TimeSpan.FromMilliseconds(0.5);
 
@@ -335,8 +335,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Requeues events that ran in one batch and have the same ordering key, so that they run again
-    /// in order. The ordering key is not released.
+    /// Requeues the events of a batch that share an ordering key, so that they run again in order.
+    /// Does not release the ordering key.
     /// </summary>
     /// <param name="first">
     /// Event that holds the ordering key and runs next. Null if another event holds the key.

@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks ordering keys that have more waiting events than fit into memory. The lane leaves the excess
-/// events on disk, so that they do not delay events with other keys. It loads the next events of a key
-/// when the key has no more events in memory. Not thread-safe: callers must hold the lane's lock.
+/// Tracks ordering keys whose waiting events do not all fit into memory. The excess events stay on
+/// disk, so that they do not delay other keys. The lane loads them when their key has no events left
+/// in memory. Not thread-safe: callers must hold the lane's lock.
 /// </summary>
 internal sealed class SpilledKeys
 {
@@ -103,8 +103,8 @@ internal sealed class SpilledKeys
 /// <param name="Key">The ordering key.</param>
 /// <param name="Start">Position of the key's first event that was left on disk.</param>
 /// <param name="End">
-/// Highest position that the lane had loaded when this read started. The regular reads of the lane
-/// return all later events.
+/// Highest position that the lane had loaded when this read started. The lane loads later events with
+/// its regular reads.
 /// </param>
 internal readonly record struct SkippedKeyRead(KvKey Key, EventPosition Start, EventPosition End)
 {

@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Contains completed events of one partition whose records are not deleted yet. The records are
-/// deleted by the partition's next commit, or by a separate commit when a lane has no more events
-/// to run.
+/// Buffers the completed events of one partition until their records are deleted. The partition's
+/// next commit deletes the records. If a lane runs out of events first, a separate commit deletes
+/// them.
 /// </summary>
 internal sealed class CompletionBuffer(
     EventParts parts,
@@ -109,8 +109,8 @@ internal sealed class CompletionBuffer(
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        // Save the positions at which later reads of events start. These positions do not skip the
-        // events that this commit completes, because the commit can still fail.
+        // Save the cursors from which later reads start. The cursors do not move past the events that
+        // this commit completes, because the commit can still fail.
         foreach (var lane in cursors)
         {
             lane.AddCursors(commit);

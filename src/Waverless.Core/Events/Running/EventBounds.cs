@@ -10,9 +10,8 @@ internal sealed record EventBounds
     public int LaneMemoryMax { get; init; } = 4_096;
 
     /// <summary>
-    /// Maximum size in bytes of the events in memory per function and partition. The limit applies
-    /// separately to ready events, to events that wait for a retry, and to delayed messages that
-    /// have become ready. Further events wait on disk.
+    /// Maximum size in bytes of the events in memory per function and partition. Further events wait
+    /// on disk. Ready events, pending retries and due delayed messages are counted separately.
     /// </summary>
     public int LaneBytesMax { get; init; } = 16 * 1024 * 1024;
 
@@ -43,9 +42,9 @@ internal sealed record EventBounds
     public int ParkedMax { get; init; } = 1_000;
 
     /// <summary>
-    /// Maximum delay in milliseconds before an event is stored as completed. The delay lets the
-    /// completion share a disk write with another commit. Applies only if the store forces each write
-    /// to the disk. There is no delay if a caller waits for the event.
+    /// Maximum time in milliseconds that an event's completion waits to share a disk write with
+    /// another commit. Applies only if the store flushes every write and no caller is waiting for the
+    /// event.
     /// </summary>
     public int CompletionDelayMsMax { get; init; } = 2;
 }

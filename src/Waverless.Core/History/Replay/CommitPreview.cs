@@ -7,9 +7,9 @@ using Waverless.Runtime;
 namespace Waverless.History;
 
 /// <summary>
-/// Collects the changes that a function would commit in a dry run. The function runs normally and
-/// reads real data, but its final commit is stored here and not applied. Only functions that have
-/// no effects on the platform before their final commit support dry runs.
+/// Collects the changes of a dry run. The function reads real data, but this object records the final
+/// commit instead of applying it. Dry runs require a function that has no effects on the platform
+/// before its final commit.
 /// </summary>
 /// <param name="app">Name of the function's app.</param>
 internal sealed class CommitPreview(string app)

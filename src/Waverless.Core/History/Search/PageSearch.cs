@@ -8,8 +8,8 @@ namespace Waverless.History;
 internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
 {
     /// <summary>
-    /// Maximum difference in microseconds between the end times of two records that are stored out
-    /// of order. Records get out of order if a thread is delayed before it stores its record.
+    /// Tolerance in microseconds for records that are not stored in order of their end times. A
+    /// delayed thread can store its record after newer ones.
     /// </summary>
     private const long DisorderMicros = 1_000_000;
 
@@ -23,8 +23,8 @@ internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
     public bool MayBeIn(HistoryRange range) =>
         range.NewestMicros >= OldestMicros && range.OldestMicros <= filter.After.EndedMicros;
 
-    // Compiled with full optimization at the first call. Tiered compilation would optimize the
-    // method too late, because even the first search calls it for all records.
+    // Skip tiered compilation, which would optimize this method too late. Even the first search calls
+    // the method for every record.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool Visit(ReadOnlySpan<byte> record)
     {

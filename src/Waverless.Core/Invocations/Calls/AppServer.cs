@@ -46,9 +46,8 @@ internal sealed class AppServer : IDisposable
     public void Dispose() => Client.Dispose();
 
     /// <summary>
-    /// Prevents automatic retries of requests that may have effects. By default, the client repeats
-    /// a request without a body, regardless of its method, if the connection ends before the
-    /// response.
+    /// Prevents automatic retries of requests that may have side effects. By default, the HTTP client
+    /// retries any request without a body if the connection closes before the response.
     /// </summary>
     private sealed class OnceHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
     {

@@ -4,12 +4,12 @@ using Waverless.Locks;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// An invocation that waits because the called function has reached its concurrency limit.
+/// A call that is waiting because the called function has reached its concurrency limit.
 /// </summary>
 /// <param name="waiter">
-/// The waiting invocation or, if that invocation is remote, its nearest caller on this node.
+/// The waiting invocation. For a remote invocation, pass its nearest caller on this node.
 /// </param>
-/// <param name="caller">Function that waits.</param>
+/// <param name="caller">Function that makes the call.</param>
 /// <param name="bound">Cancellation source that can end the wait.</param>
 /// <param name="function">Function that is called.</param>
 /// <param name="entering">Completes when the call is admitted.</param>

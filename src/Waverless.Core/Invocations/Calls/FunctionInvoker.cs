@@ -7,8 +7,8 @@ using Waverless.Invocations.Idempotency;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Calls functions for host code, HTTP requests and other functions. Applies the admission limits and
-/// selects the thread. If the caller asks for it, also waits for the call's cascade: the functions
+/// Calls functions on behalf of host code, HTTP requests and other functions. Applies the admission
+/// limits and selects the thread. Optionally waits for the call's cascade, that is, all functions
 /// that the call triggers directly or indirectly.
 /// </summary>
 /// <param name="runner">Runs the functions.</param>

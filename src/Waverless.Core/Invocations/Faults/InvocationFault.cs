@@ -45,9 +45,8 @@ internal static class FaultyRun
     }
 
     /// <summary>
-    /// Simulates a crash after the commit by replacing a successful result with an error. If the
-    /// invocation processed an event and the commit marked the event as completed, the result is not
-    /// replaced, so that the event does not run again.
+    /// Simulates a crash after the commit by replacing a successful result with an error. Keeps the
+    /// result if the commit has completed an event, so that the event does not run again.
     /// </summary>
     public static async ValueTask<FunctionOutcome> LoseAsync(
         ValueTask<FunctionOutcome> ending,

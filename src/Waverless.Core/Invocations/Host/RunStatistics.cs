@@ -5,9 +5,8 @@ using Waverless.Diagnostics.Runs;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// In-memory statistics of the invocations that ended on this node, by function and time step. When a
-/// time step has elapsed, it is closed by the next invocation, the next read, or a call to
-/// <see cref="Look"/>. Thread-safe.
+/// In-memory statistics of this node's finished invocations, by function and time step. The next
+/// invocation, read or call to <see cref="Look"/> closes an elapsed time step. Thread-safe.
 /// </summary>
 internal sealed class RunStatistics
 {
@@ -61,8 +60,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Closes the current time step if it has elapsed. Must be called regularly. Otherwise, the
-    /// cluster's statistics would lack the CPU and memory usage of an idle node.
+    /// Closes the current time step if it has elapsed. Call this method regularly, so that an idle
+    /// node still reports its CPU and memory usage.
     /// </summary>
     public void Look()
     {
@@ -107,9 +106,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Returns the time series of the node's statistics since the given time. With a filter, the
-    /// result covers the matching functions, but only those among the node's busiest. No time series
-    /// is kept for the other functions.
+    /// Returns the node's statistics since the given time as a time series. A filter can select only
+    /// among the node's busiest functions, because other functions have no time series.
     /// </summary>
     public List<RunStep> Course(
         long start,

@@ -41,8 +41,8 @@ internal static class IdempotentBatch
         var mark = commit.Mark();
         try
         {
-            // First check whether this batch was already committed. Otherwise, a repeated batch could
-            // fail because its first commit has changed the keys that its conditions check.
+            // Check first whether the batch was already committed. A retried batch could otherwise
+            // fail its conditions, because the first attempt has changed the keys.
             if (await FindAsync(commits, home, recordKey, fingerprint, ct) is { } before)
             {
                 return before;

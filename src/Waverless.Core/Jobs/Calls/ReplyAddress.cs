@@ -6,11 +6,11 @@ using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
-/// <summary>
-/// Identifies the workflow that waits for the result of a function call. The call is sent as a
-/// message, which stores this address in <see cref="EventRecord.Key"/>. The commit that marks the
-/// message as processed also sends the result to the workflow.
-/// </summary>
+/// <summary>Identifies the workflow that is waiting for the result of a function call.</summary>
+/// <remarks>
+/// The call is a message with this address in <see cref="EventRecord.Key"/>. A single commit marks
+/// the message as processed and sends the result to the workflow.
+/// </remarks>
 /// <param name="Workflow">Address of the workflow's function.</param>
 /// <param name="Partition">Number of the workflow's partition.</param>
 /// <param name="Id">Id of the workflow.</param>

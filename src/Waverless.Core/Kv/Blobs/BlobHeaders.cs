@@ -3,12 +3,17 @@ using System.Text;
 
 namespace Waverless.Kv;
 
-/// <summary>
-/// Content type and file name of a blob. Both are stored in one record among the blob's chunks. Older
-/// versions of Waverless therefore delete the record with the blob, although they never read it.
+/// <summary>Content type and file name of a blob.</summary>
+/// <remarks>
+/// <para>
+/// The record is stored among the blob's chunks, so that older versions of Waverless also delete it
+/// with the blob.
+/// </para>
+/// <para>
 /// Format: version (1 byte), then both strings in UTF-8, separated by a line feed. An empty string
 /// means null.
-/// </summary>
+/// </para>
+/// </remarks>
 internal readonly record struct BlobHeaders(string? ContentType, string? FileName)
 {
     /// <summary>Maximum length of a content type or file name in characters.</summary>

@@ -4,11 +4,13 @@ using Waverless.Diagnostics;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Writes a blob in chunks. The blob becomes visible when a batch that contains it is committed.
-/// Dispose the writer after that commit, because disposing the writer deletes a blob that has not
-/// been committed. If a function opened the writer, the blob is kept until the function has ended.
-/// Not thread-safe.
+/// Writes a blob in chunks. The blob becomes visible when you commit a batch that contains it. Not
+/// thread-safe.
 /// </summary>
+/// <remarks>
+/// Dispose the writer after the commit, because disposal deletes an uncommitted blob. If a function
+/// opened the writer, the blob is kept until the function ends.
+/// </remarks>
 public sealed class KvBlobWriter : IAsyncDisposable
 {
     private readonly BlobStore _blobs;

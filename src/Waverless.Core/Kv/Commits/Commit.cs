@@ -31,9 +31,8 @@ public sealed partial class Commit
     /// </summary>
     internal const byte SystemBit = 0x80;
 
-    // Maximum size of a buffer that is kept for reuse. A commit with one value of the maximum size
-    // fits into this limit. Repeatedly allocating buffers of this size would cause full garbage
-    // collections.
+    // Maximum size of a buffer that is kept for reuse. It fits a commit with the largest allowed
+    // value, because allocating such buffers repeatedly would cause full garbage collections.
     private const int KeptBytesMax = (1024 + 256) * 1024;
 
     private byte[] _buffer = new byte[256];
@@ -78,9 +77,9 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// Period of partition ownership in which this node started the events that the commit belongs to.
-    /// The commit is rejected if this node has lost the partition since then. Null if the commit does
-    /// not depend on this ownership. Not encoded.
+    /// This node's ownership of the partition at the time when the commit's events started. The
+    /// commit is rejected if the node has lost the partition since then. Null if no check is needed.
+    /// Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 
@@ -149,8 +148,8 @@ public sealed partial class Commit
 
     /// <summary>Sets the command id, store time and catalog version.</summary>
     /// <param name="commandId">
-    /// Id by which the store detects that the commit is repeated. The default value if the commit
-    /// is never repeated.
+    /// Id that lets the store detect a retried commit. Pass <c>default</c> if the commit is never
+    /// retried.
     /// </param>
     /// <param name="storeTimeMs">Store time of the commit in Unix milliseconds.</param>
     /// <param name="catalogVersion">

@@ -16,7 +16,8 @@ internal static class JobStatusJson
     /// <param name="json">The writer, positioned within an object.</param>
     /// <param name="job">The job.</param>
     /// <param name="withErrors">
-    /// Whether the error is included. It can quote an exception, which not all callers may see.
+    /// Whether to include the error. The error can contain exception details that some callers must
+    /// not see.
     /// </param>
     /// <param name="withResult">Whether the response of the function is included.</param>
     public static void WriteMembers(Utf8JsonWriter json, Job job, bool withErrors, bool withResult)

@@ -4,11 +4,12 @@ using Waverless.Invocations;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// A reusable cancellation source that is cancelled at a deadline or together with the caller's
-/// token. It differs from a <see cref="CancellationTokenSource"/> with a timer in two ways: an
-/// exception in a user's callback does not end the process, and a late timer cannot cancel the next
-/// invocation.
+/// A reusable cancellation source that is cancelled at a deadline or by the caller's token.
 /// </summary>
+/// <remarks>
+/// A <see cref="CancellationTokenSource"/> with a timer would be unsafe: an exception in a user's
+/// callback would end the process, and a late timer could cancel the next invocation.
+/// </remarks>
 internal sealed class DeadlineSource : IDisposable
 {
     // Timers support at most about 49 days. For later deadlines, the timer is started again after
@@ -26,8 +27,9 @@ internal sealed class DeadlineSource : IDisposable
     // late callback of one invocation cannot affect the next invocation.
     private long _state;
 
-    // Time at which the timer fires, or MaxValue if the timer is not set. The timer keeps running between
-    // invocations, because most invocations end early and the next deadline is usually later.
+    // Time at which the timer fires, or MaxValue if the timer is not set. The timer stays set between
+    // invocations: most invocations finish before their deadline, and the next deadline is usually
+    // later.
     private long _alarm = long.MaxValue;
 
     public DeadlineSource(TimeProvider time, ILogger log)
@@ -113,8 +115,8 @@ internal sealed class DeadlineSource : IDisposable
                 return;
             }
 
-            // If the next invocation has started in the meantime, this loop may have set the timer to
-            // the previous invocation's deadline. Repeat to correct the timer.
+            // Repeat if another invocation has started in the meantime, because the timer may now be
+            // set to the previous invocation's deadline.
         } while (Volatile.Read(ref _state) != armed);
     }
 
