@@ -158,8 +158,7 @@ public static class WaverlessBuilderExtensions
     ) => builder.Add(FunctionRegistration.ForContext(address, handler, configure));
 
     /// <summary>
-    /// Lets another app use keys of an app that consists of .NET functions, like <c>shares:</c> in
-    /// a manifest.
+    /// Shares keys of a .NET app with another app. Equivalent to <c>shares:</c> in a manifest.
     /// </summary>
     /// <remarks>
     /// The other app must declare the keys, with names in the form <c>@app/key</c>. It can write

@@ -245,8 +245,8 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     }
 
     /// <summary>
-    /// Returns the provider of cached files, such as compiled scripts, that speed up process starts
-    /// when no checkpoint is used. Null if the artifact type has no such files.
+    /// Returns the provider of startup caches, such as compiled scripts. The caches speed up starts
+    /// without a checkpoint. Returns null if the artifact type has no cache.
     /// </summary>
     private StartFileProvider? Learned(StartPlan plan, AppPackage package, StartFolder starts)
     {

@@ -11,8 +11,8 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Waverless.AspNetCore.Direct;
 
 /// <summary>
-/// Forwards requests to the HTTP servers of apps (<c>call: direct</c>). Each request is an
-/// invocation of the function and is admitted, measured and drained like any other.
+/// Forwards requests to an app's own HTTP server (<c>call: direct</c>). Each request counts as a
+/// normal invocation for limits, metrics and shutdown.
 /// </summary>
 internal sealed class DirectCalls(NodeAccess node, TimeSpan silenceMax)
 {

@@ -10,8 +10,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Route at which the callers of functions read and cancel their jobs. Job ids cannot be guessed. A
-/// job that a signed-in user created with a request is not visible to other users.
+/// HTTP route for reading and cancelling jobs. Job ids cannot be guessed. If a signed-in user's
+/// request created a job, other users cannot see that job.
 /// </summary>
 internal sealed class JobStatusRoute(NodeAccess node)
 {

@@ -49,10 +49,13 @@ internal static class OwnRoutes
         ];
 
     /// <summary>
-    /// For a request that reached no function, returns the routes that match its path but not its
-    /// HTTP method. Returns an empty list if any route matches both, because the request then failed
-    /// on a route constraint and not on its method.
+    /// Returns the routes that match a request's path but not its HTTP method. Returns an empty list
+    /// if any route matches both.
     /// </summary>
+    /// <remarks>
+    /// Used for requests that reached no function. If a route matches both, the request failed a
+    /// route constraint.
+    /// </remarks>
     public static IReadOnlyCollection<OwnRoute> FindOthers(
         IEnumerable<OwnRoute> own,
         HttpRequest request

@@ -7,8 +7,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Exchanges;
 
 /// <summary>
-/// An HTTP request that another node received and that an app's process on this node answers. This node only
-/// forwards the bytes between the other node and the process.
+/// An HTTP request that another node has forwarded to an app's process on this node. This node only
+/// relays the bytes.
 /// </summary>
 internal sealed class TunnelledExchange(TransportStream stream) : IHttpExchange
 {

@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Leases;
 
 /// <summary>
-/// The time for which this node may serve reads from its copies of partitions. Other nodes take
-/// over the partitions only after this time. Thread-safe.
+/// A lease that allows this node to serve reads from its local copies of partitions. Other nodes take
+/// over the partitions only after the lease has expired. Thread-safe.
 /// </summary>
 /// <param name="clock">A monotonic clock that also advances while the machine is suspended.</param>
 internal sealed class NodeLease(Func<TimeSpan> clock)
@@ -11,8 +11,8 @@ internal sealed class NodeLease(Func<TimeSpan> clock)
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Time without a lease renewal after which the other nodes remove a node. They measure from the
-    /// moment at which they saw the last renewal, so the lease always expires before the removal.
+    /// Time without a lease renewal after which a node is removed from the cluster. Longer than
+    /// <see cref="Validity"/>, so that the lease always expires first.
     /// </summary>
     public static readonly TimeSpan LossDelay = TimeSpan.FromSeconds(6);
 

@@ -68,8 +68,8 @@ internal sealed record MembershipOptions
     public TimeSpan ExchangePeriod { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// Interval at which a node tries to reach nodes that are marked as down, and seeds that it has
-    /// not reached yet. This lets nodes join, and reunites a cluster after a network partition.
+    /// Interval between attempts to contact failed nodes and seed nodes that have not responded yet.
+    /// These attempts let new nodes join and heal network partitions.
     /// </summary>
     public TimeSpan ReconnectPeriod { get; init; } = TimeSpan.FromSeconds(1);
 

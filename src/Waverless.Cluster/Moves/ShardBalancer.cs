@@ -8,9 +8,9 @@ using MemberEntry = Waverless.Cluster.Messages.Wire.MemberEntry;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Distributes the shards over the nodes in service. Runs on the node that stores the cluster's
-/// metadata, and requests a few moves at a time. The shards of a node that is down do not move,
-/// because their data is on that node.
+/// Distributes shards across the active nodes, a few moves at a time. Runs on the node that hosts the
+/// metadata store. Shards cannot move away from a node that is down, because that node has their
+/// data.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="local">Moves shards away from this node.</param>

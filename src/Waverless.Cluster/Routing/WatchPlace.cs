@@ -3,9 +3,9 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// The position of a watch that continues on another node after a move or a lost connection. A
-/// commit can contain several changes. If the watch ended between two of them, it reads the commit
-/// again and skips the changes that it has already delivered.
+/// Tracks the position of a watch, so that the watch can resume after a move or a lost connection. A
+/// watch that stopped in the middle of a commit reads that commit again and skips the delivered
+/// changes.
 /// </summary>
 internal sealed class WatchPlace(Revision after)
 {

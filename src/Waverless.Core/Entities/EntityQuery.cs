@@ -5,11 +5,11 @@ using Waverless.Entities.Storing;
 
 namespace Waverless.Entities;
 
-/// <summary>
-/// A query for the entities of one type. Each method returns a new query. Executing the query requires
-/// an index that supports its filters and sort order, and otherwise throws an exception that names the
-/// missing index.
-/// </summary>
+/// <summary>An immutable query for entities of one type.</summary>
+/// <remarks>
+/// An index must support the filters and the sort order. Otherwise, executing the query throws an
+/// exception that names the missing index.
+/// </remarks>
 /// <typeparam name="T">Type of the entity.</typeparam>
 public sealed class EntityQuery<T>
     where T : class, IEntity<T>
@@ -125,10 +125,11 @@ public sealed class EntityQuery<T>
         return count;
     }
 
-    /// <summary>
-    /// Reads all entities in several scans. Outside of atomic functions, an entity that changes during
-    /// the read can be returned in its old or new state, or twice if its position in the index changes.
-    /// </summary>
+    /// <summary>Reads all matching entities, using several scans.</summary>
+    /// <remarks>
+    /// Outside an atomic function, the result is not a snapshot. An entity that changes during the
+    /// read can appear in its old or new state. It can appear twice if it moves within the index.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async IAsyncEnumerable<T> AllAsync()
     {

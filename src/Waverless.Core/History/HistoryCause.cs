@@ -13,9 +13,8 @@ internal readonly record struct HistoryCause
     public string? Method { get; init; }
 
     /// <summary>
-    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. The path includes the
-    /// query string only if the history stores inputs and the query string was not the function's
-    /// payload.
+    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. Includes the query
+    /// string if the history stores inputs, unless the query string is the payload.
     /// </summary>
     public string? Path { get; init; }
 

@@ -97,9 +97,8 @@ internal sealed class LockTable
     }
 
     /// <summary>
-    /// Returns an invocation that is ahead of a request in the lock's queue, prevents the request
-    /// from being granted, and satisfies <paramref name="isOfKind"/>. Returns null if there is
-    /// none.
+    /// Returns the first invocation that blocks a lock request and matches
+    /// <paramref name="isOfKind"/>. Returns null if there is none.
     /// </summary>
     public Invocation? FindOwnerBefore(LockHolder holder, Func<Invocation, bool> isOfKind)
     {

@@ -48,9 +48,8 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Scale in milliseconds of a pseudo-random penalty that the scheduler adds to each node's cost.
-    /// The penalty breaks ties between nodes. A stateless app always gets the same ranking of nodes
-    /// from these penalties, so its invocations tend to run on the same nodes.
+    /// Scale of the pseudo-random penalty that breaks ties between nodes, in milliseconds. A
+    /// stateless app always ranks the nodes in the same order, so it tends to run on the same nodes.
     /// </summary>
     public float OrderMs { get; }
 
@@ -61,15 +60,14 @@ internal readonly ref struct PlacementEstimate
     public float LeastRunMs => _runMs * _layout.LeastFactor;
 
     /// <summary>
-    /// Returns whether the given node is the scheduling node and also owns the invocation's
-    /// partition. Such a node schedules all events of the partition, not only a share of them.
+    /// Returns whether a node is both the scheduler and the owner of the invocation's partition. Such
+    /// a node schedules all events of the partition.
     /// </summary>
     public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
 
     /// <summary>
-    /// Returns the rate at which a node completes the work that this scheduler sends to it, in
-    /// milliseconds of work per millisecond. The rate is only a share of the node's capacity, because
-    /// other nodes send work too.
+    /// Returns this scheduler's share of a node's throughput, in milliseconds of work per
+    /// millisecond. The other schedulers use the rest.
     /// </summary>
     public float DrainOf(in NodeView node) => node.Slots * (IsOwnHome(node) ? _ownShare : _share);
 
@@ -94,8 +92,8 @@ internal readonly ref struct PlacementEstimate
     }
 
     /// <summary>
-    /// Estimates the waiting time in milliseconds from the node's last load report. The estimate is
-    /// scaled down if the reported queue was short, because a short queue has probably changed since.
+    /// Estimates the wait time in milliseconds from the node's last load report. Short queues get
+    /// less weight, because they change quickly.
     /// </summary>
     private static float ReportedWaitMs(in NodeView node) =>
         node.Queued == 0

@@ -23,8 +23,8 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public void Discard(byte[] timer, ulong? number, in ExpiringKey alarm)
     {
-        // A concurrent commit may set the timer again, with the same due time as this outdated alarm.
-        // The condition below then makes this commit fail, so that the new alarm is not deleted.
+        // Require that the timer is unchanged. A concurrent commit may set the timer again with the
+        // same due time, and its new alarm must not be deleted.
         if (number is { } read)
         {
             Commit.RequireRevision(timer, read, KeyArea.System);

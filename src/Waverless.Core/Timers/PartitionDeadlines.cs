@@ -30,9 +30,8 @@ internal sealed class PartitionDeadlines : IDisposable
     // The deadline for which the timer is set.
     private long _armedMs = long.MaxValue;
 
-    // _fromMs is the time from which the next sweep reads deadlines. _heardMs is the earliest
-    // deadline committed since the last sweep began. If _heardMs is earlier, the next sweep starts
-    // there instead.
+    // The next sweep starts at the earlier of these two times. _heardMs is the earliest deadline that
+    // was committed since the last sweep began.
     private long _fromMs;
     private long _heardMs = long.MaxValue;
 
@@ -94,10 +93,13 @@ internal sealed class PartitionDeadlines : IDisposable
     }
 
     /// <summary>
-    /// If a sweep is due, marks it as started and returns true. Otherwise, sets the timer and returns
-    /// false. The timer's delay is capped, so that changes of the clock are detected and deadlines in
-    /// the distant future are supported.
+    /// Marks a due sweep as started and returns true. If no sweep is due, sets the timer and returns
+    /// false.
     /// </summary>
+    /// <remarks>
+    /// The delay of the timer is capped, in order to detect clock changes and to support distant
+    /// deadlines.
+    /// </remarks>
     private bool IsTime()
     {
         if (_disposed || !_driver.IsRunning || _dueMs == long.MaxValue)
@@ -186,9 +188,8 @@ internal sealed class PartitionDeadlines : IDisposable
 
                 if (_driver.Parts.NowMs < nowMs)
                 {
-                    // The clock was set back during the sweep, so the store may have treated the due
-                    // deadlines as not yet due. Sweep again when the clock reaches its earlier value
-                    // (nowMs).
+                    // The clock was set back during the sweep, so the store may have skipped due
+                    // deadlines. Sweep again when the clock reaches nowMs.
                     return nowMs;
                 }
 

@@ -54,11 +54,11 @@ public sealed partial class WorkflowContext
     public Random Random =>
         _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")), Turn.Run);
 
-    /// <summary>
-    /// Token that signals the cancellation of the workflow. The token is cancelled only after the
-    /// functions that the workflow called have ended, unless the workflow's code no longer matches its
-    /// history.
-    /// </summary>
+    /// <summary>Token that is cancelled when the workflow is cancelled.</summary>
+    /// <remarks>
+    /// Cancellation first waits for the functions that the workflow has called. It does not wait if
+    /// the workflow's code no longer matches its history.
+    /// </remarks>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 
     /// <summary>Services of the host. Each attempt of a step has a scope of its own.</summary>
@@ -148,8 +148,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Calls a function and waits until it succeeds. The function can be of any kind and in any app, and is
-    /// retried with its own settings. If it is a workflow too, it runs as a child of this one.
+    /// Calls a function of any app and waits until the function succeeds. The called function uses
+    /// its own retry settings. A called workflow runs as a child workflow.
     /// </summary>
     /// <param name="function">
     /// Address in the form <c>app/function</c>, or the name of a function in the same app. It must accept
@@ -241,11 +241,11 @@ public sealed partial class WorkflowContext
         }
     }
 
-    /// <summary>
-    /// Adds writes and messages that are committed together with the workflow's progress. Like any
-    /// other function, the workflow must declare the keys that it writes and the functions that it
-    /// sends to. Conditions are not supported. To use conditions, call another function.
-    /// </summary>
+    /// <summary>Adds writes and messages to the workflow's next commit.</summary>
+    /// <remarks>
+    /// The workflow must declare the keys that it writes and the targets of its messages. For
+    /// conditional writes, call another function.
+    /// </remarks>
     /// <param name="batch">Writes and messages. Keys must be in the partition of the workflow.</param>
     /// <exception cref="ArgumentException">The batch has conditions or timers.</exception>
     /// <exception cref="InvocationRefusedException">The function may not write a key.</exception>

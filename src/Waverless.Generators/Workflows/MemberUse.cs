@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>A call, a method group, a read of a property or the creation of an object.</summary>
+/// <summary>A method call, method group, property read or object creation.</summary>
 /// <param name="Operation">The expression.</param>
 /// <param name="Member">The method, property or constructor.</param>
 /// <param name="Receiver">Object whose member is used. Null for static members and constructors.</param>

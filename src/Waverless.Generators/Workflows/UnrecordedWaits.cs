@@ -109,8 +109,8 @@ internal static class UnrecordedWaits
             return false;
         }
 
-        // If the variable is used inside a loop, search the whole loop for awaits and other uses. The
-        // rest of the loop body runs before the next iteration uses the variable again.
+        // If the variable is used in a loop, search the whole loop. An await after the use still runs
+        // before the next iteration.
         var loop = variable
             .Ancestors()
             .LastOrDefault(one =>

@@ -5,18 +5,19 @@ using Waverless.Concurrency;
 namespace Waverless.Hosting.Threads;
 
 /// <summary>
-/// Thread pool for functions that run synchronously. A thread needs a permit to compute, and there
-/// are as many permits as processor cores. A thread that waits in a host call releases its permit
-/// to another thread. Functions that compute for a long time take turns with other work. Threads
-/// are started on demand and end after an idle timeout.
+/// Thread pool for synchronous functions. Threads start on demand and exit after an idle timeout.
 /// </summary>
 /// <remarks>
-/// A thread is active (it has a permit), waiting (in a host call), resuming (its host call has
-/// returned and it needs a permit), yielding (it has released its permit and waits for its next turn)
-/// or parked (idle). A thread that wakes another thread first takes the permit for the woken thread,
-/// so no permit is free while a thread is resuming or yielding. A lookout is an active thread that was
-/// woken in advance. A lookout spins for at most <see cref="LookoutTime"/> and takes the first work that
-/// arrives.
+/// A thread needs a permit to run, and there is one permit per processor core. The thread states are:
+/// <list type="bullet">
+/// <item>Active: holds a permit.</item>
+/// <item>Waiting: has released its permit during a host call.</item>
+/// <item>Resuming: needs a permit after a host call.</item>
+/// <item>Yielding: has released its permit after a long run, and waits for its next turn.</item>
+/// <item>Parked: idle.</item>
+/// <item>Lookout: active, and spins for up to <see cref="LookoutTime"/> to take new work.</item>
+/// </list>
+/// Permits pass directly to woken threads, so none is free while a thread is resuming or yielding.
 /// </remarks>
 /// <param name="threadsMax">Maximum number of threads.</param>
 /// <param name="permits">Maximum number of threads that compute at the same time.</param>
@@ -235,10 +236,12 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Assigns a free permit, which allows a thread to run. Threads that have returned from a host
-    /// call come first. Otherwise, queued work and threads that have yielded take turns. Returns the
-    /// thread to wake, or sets <paramref name="start"/> if a new thread must be started.
+    /// Assigns a free permit to the next thread. Threads that have returned from a host call have
+    /// priority. Queued work and yielding threads take turns.
     /// </summary>
+    /// <returns>
+    /// The thread to wake, or null. If a new thread is needed, <paramref name="start"/> is true.
+    /// </returns>
     private ThreadParker? Activate(out bool start)
     {
         start = false;
@@ -291,9 +294,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Returns whether queued work runs next, rather than a thread that has yielded. The two take
-    /// turns, so that neither delays the other for long. This method does not advance the turn,
-    /// because it can be called several times for one decision.
+    /// Returns true if queued work runs next, or false if it is the turn of a yielding thread or no
+    /// work is queued. Does not change the turn, so repeated calls are safe.
     /// </summary>
     private bool NewWorkIsNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_workHadItsTurn);
@@ -472,9 +474,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
                 }
             }
 
-            // This thread was selected to run just after its wait timed out, so a wake-up signal is
-            // on its way. Consume the signal now. Otherwise, the signal would end the thread's next
-            // sleep although the thread is not allowed to run.
+            // Another thread woke this thread just after the wait timed out. Consume the pending
+            // signal, so that it does not end the next wait too early.
             parking.Wait(Timeout.InfiniteTimeSpan);
         }
 

@@ -16,7 +16,7 @@ internal static class WindowRun
     /// <param name="connection">Connection to the process.</param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
     /// <returns>
-    /// The failure that ended the whole window, if there was one. Otherwise, a completed result.
+    /// A failed result if the whole batch of events was aborted; otherwise, a completed result.
     /// Failures of individual events are recorded in <paramref name="window"/>.
     /// </returns>
     public static async ValueTask<InvocationResult> RunAsync(

@@ -4,24 +4,25 @@ using Waverless.Processes.Starting;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Provides prepared files that make later process starts of an app version faster. The files come
-/// from another node or are created after the first process has completed a call. This happens in
-/// the background, and no start waits for it. Thread-safe.
+/// Provides cache files that speed up the process starts of an app version. Thread-safe.
 /// </summary>
+/// <remarks>
+/// The provider downloads the files from another node, or creates them after the first completed
+/// call. It works in the background and never delays a start.
+/// </remarks>
 internal sealed class StartFileProvider : IAsyncDisposable
 {
     /// <summary>
-    /// Interval at which the provider checks whether a process has completed a call. This is also the
-    /// initial delay between two attempts to download start files that another node has created.
+    /// Interval between checks for a completed call. Also the initial delay between attempts to
+    /// download the cache files from another node.
     /// </summary>
     private static readonly TimeSpan _look = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan _longestPause = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Maximum number of times that the provider checks whether a process has completed its first
-    /// call. After the last check, the files are created even without a completed call, unless
-    /// <see cref="IStartFiles.NeedsEnd"/> is true.
+    /// Maximum number of checks for a completed call. After the last check, the cache files are
+    /// created anyway, unless <see cref="IStartFiles.NeedsEnd"/> is true.
     /// </summary>
     private const int LooksMax = 10;
 
@@ -135,8 +136,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
         {
-            // Read this flag before the download, not after it. Once this node is able to create the
-            // files itself, it then makes one more attempt to download them first.
+            // Read the flag before the download. This guarantees one last download attempt before
+            // this node creates the files itself.
             var canMake = _hasLearned.Task.IsCompleted;
             if (_isThere = await _exchange.TryFetchAsync(_files, ct))
             {

@@ -35,8 +35,8 @@ internal static class StartKey
     public static string Of(string version, StartPlan plan)
     {
         var text = new StringBuilder();
-        // Ignore the file stamp of a program inside the app's folder: the version's hash already
-        // covers the program, and its file time changes with each start of the node.
+        // Ignore the timestamp of a program in the app's folder, because it changes whenever the node
+        // starts. The version hash already covers the program.
         var isOwn = plan.Program.StartsWith(plan.Folder, StringComparison.Ordinal);
         text.AppendLine(version).AppendLine(isOwn ? "" : FileStamp(plan.Program));
         text.AppendJoin('\n', plan.Arguments).AppendLine();
@@ -49,9 +49,8 @@ internal static class StartKey
     }
 
     /// <summary>
-    /// Returns the cache key under which nodes share <see cref="IStartFiles"/>. Nodes get the same
-    /// key only if they can use each other's files. The key must detect incompatible files, because
-    /// runtimes such as the JVM ignore them without an error.
+    /// Returns the cache key under which nodes share <see cref="IStartFiles"/>. Only compatible nodes
+    /// may get the same key, because runtimes such as the JVM silently ignore incompatible files.
     /// </summary>
     /// <inheritdoc cref="Of" path="/param"/>
     public static string Everywhere(string version, StartPlan plan)

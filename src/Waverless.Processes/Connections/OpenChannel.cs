@@ -8,7 +8,7 @@ namespace Waverless.Processes.Connections;
 /// <param name="limits">Limits of the connection.</param>
 /// <param name="broken">Called with the reason when the channel can no longer send.</param>
 /// <param name="say">
-/// Receives frames that the channel creates on behalf of a process that cannot send them itself.
+/// Receives frames that the channel generates on behalf of the process.
 /// </param>
 internal delegate IFrameChannel OpenChannel(
     Socket socket,

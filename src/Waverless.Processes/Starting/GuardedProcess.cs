@@ -75,8 +75,8 @@ internal sealed class GuardedProcess : IDisposable
         Action<string, bool> line
     )
     {
-        // Run the guard script in its own session, like the program. Otherwise, a signal to the node's
-        // process group would end the script and leave the program running.
+        // Run the guard script in its own Unix session. Otherwise, a signal to the node's process
+        // group would kill the script and leave the program running.
         var session = NewSession.Command;
         var start = new ProcessStartInfo(session[0], session.Skip(1))
         {

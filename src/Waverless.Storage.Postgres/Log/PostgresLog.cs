@@ -20,9 +20,8 @@ internal sealed class PostgresLog(
 ) : ISharedLog
 {
     /// <summary>
-    /// Minimum average size of a checkpoint's values, in bytes, for reading the checkpoint in key
-    /// order. The local storage engine writes sorted records faster. For smaller values, sorting in
-    /// the database takes more time than it saves.
+    /// Minimum average value size, in bytes, at which a checkpoint is read in key order. Sorted
+    /// records are faster to import, but sorting small values costs more time than it saves.
     /// </summary>
     private const long OrderedValueBytesMin = 32 * 1024;
 

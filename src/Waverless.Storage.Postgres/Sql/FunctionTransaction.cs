@@ -139,8 +139,8 @@ internal sealed class FunctionTransaction(
     }
 
     /// <summary>
-    /// Returns whether the database has certainly rolled back the transaction. A server that shuts
-    /// down ends the connection with a fatal error, but may already have committed the transaction.
+    /// Returns whether an error guarantees that the transaction was rolled back. A fatal error does
+    /// not: a server that is shutting down may already have committed.
     /// </summary>
     private static bool IsRolledBack(PostgresException e) => e.InvariantSeverity == "ERROR";
 

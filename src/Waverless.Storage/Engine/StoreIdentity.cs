@@ -11,8 +11,8 @@ namespace Waverless.Storage.Engine;
 internal readonly record struct StoreIdentity(uint Incarnation, Guid StoreId, bool IsNew)
 {
     /// <summary>
-    /// Returns the incarnation for a new store. It is the time in Unix seconds, so that it is
-    /// higher than the incarnations of all earlier stores, even if their data is lost.
+    /// Returns the incarnation number for a new store. The number is based on the Unix time in
+    /// seconds, so it increases even if the previous number was lost.
     /// </summary>
     /// <param name="now">The time of the engine's clock.</param>
     /// <param name="previous">

@@ -31,8 +31,8 @@ internal sealed class PartitionCheckpoint(
     private volatile Task _running = Task.CompletedTask;
 
     /// <summary>
-    /// Includes the changes from imported log entries in the next checkpoint. That checkpoint
-    /// replaces these entries, so their changes would otherwise be lost.
+    /// Adds the changes of imported log entries to the next checkpoint. The checkpoint replaces those
+    /// entries, so it must contain their changes.
     /// </summary>
     public void Adopt(LogImport loaded)
     {

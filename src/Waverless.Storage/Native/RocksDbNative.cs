@@ -3,11 +3,12 @@ using System.Runtime.InteropServices;
 namespace Waverless.Storage.Native;
 
 /// <summary>
-/// Imports the functions of RocksDB's C API under their C names. Handles are plain pointers that
-/// belong to the wrapper classes in this folder. An <c>error</c> argument points to a null pointer.
-/// If the call fails, the library replaces it with a message, which the caller must release with
-/// <see cref="rocksdb_free"/>.
+/// P/Invoke declarations for RocksDB's C API. The wrapper classes in this folder own the handles.
 /// </summary>
+/// <remarks>
+/// An <c>error</c> argument must point to a null pointer. On failure, RocksDB stores a message there.
+/// The caller must free the message with <see cref="rocksdb_free"/>.
+/// </remarks>
 internal static unsafe partial class RocksDbNative
 {
     public const string Library = "rocksdb";

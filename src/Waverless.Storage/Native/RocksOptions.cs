@@ -19,9 +19,9 @@ internal static class RocksOptions
     private const int InfoLogBytesMax = 1 << 20;
 
     /// <summary>
-    /// Recovery mode that replays the write-ahead log up to the first damaged record. A killed
-    /// process may leave a damaged record at the end of the log. The database does not open if the
-    /// damage leaves a gap, that is, if later changes are stored but earlier ones are missing.
+    /// Recovery mode that replays the write-ahead log up to the first damaged record. This tolerates
+    /// an incomplete last record after a crash. Opening fails if a change is missing but later
+    /// changes are stored.
     /// </summary>
     private const int PointInTime = 2;
 

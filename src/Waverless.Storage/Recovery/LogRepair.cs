@@ -33,8 +33,8 @@ internal sealed class LogRepair(string folder)
             // store cannot be opened, and an interrupted repair can be run again.
             Cut(damage);
 
-            // The repaired store needs a higher incarnation number, but the previous number may be
-            // lost. Incarnation numbers are timestamps in seconds, so the current time is higher.
+            // The repaired store needs a higher incarnation number, but the old number may be lost.
+            // The numbers are Unix timestamps, so use the current time.
             RestoreStamp.Write(_store, StoreIdentity.NextIncarnation(now, previous: 0), now);
             File.Delete(Path.Combine(_store, LogMark.FileName));
             FolderSync.Flush(_store);

@@ -12,12 +12,12 @@ namespace Waverless.Transport.Joining;
 /// <summary>Joins a cluster with a one-time token.</summary>
 public static class JoinClient
 {
-    /// <summary>
-    /// Joins a cluster, which issues a certificate for the node's public key. The private key and
-    /// the token's secret are not sent, and only a response from the token's cluster is accepted.
-    /// After an interruption, you can call this method again with the same token and key until the
+    /// <summary>Joins a cluster and obtains a certificate for the node's public key.</summary>
+    /// <remarks>
+    /// The private key and the token's secret are never sent. The response must come from the cluster
+    /// that issued the token. You can retry an interrupted join with the same token and key until the
     /// token expires.
-    /// </summary>
+    /// </remarks>
     /// <param name="host">Host of a node that accepts join requests.</param>
     /// <param name="port">Port for join requests on this host.</param>
     /// <param name="token">Token for the node. After use, it works only with the same key.</param>
@@ -52,10 +52,10 @@ public static class JoinClient
                     TargetHost = "join",
                     EnabledSslProtocols = SslProtocols.Tls13,
                     ApplicationProtocols = [JoinMessages.Protocol],
-                    // The cluster's certificate authority is not known yet, so any server certificate
-                    // is accepted here. The join request contains a proof of the token that is bound
-                    // to this certificate. The Check method later verifies that the certificate was
-                    // signed by the authority of the cluster that issued the token.
+                    // Accept any server certificate, because the cluster's certificate authority is
+                    // not known yet. The join request binds its proof of the token to this
+                    // certificate. Check() later verifies that the token's cluster signed the
+                    // certificate.
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                         (server = certificate?.GetRawCertData() ?? []).Length > 0,
                 },

@@ -11,8 +11,8 @@ namespace Waverless.Transport.Lanes;
 internal sealed class RequestLane : IFrameSink
 {
     /// <summary>
-    /// A request is written immediately if at most this many requests are pending. Otherwise, more
-    /// requests are likely to follow, and the writes are batched.
+    /// Maximum number of pending requests at which a request is still written immediately. Above this
+    /// number, writes are batched, because more requests are likely to follow.
     /// </summary>
     private const int AloneMax = 1;
     private const int KeptMax = 1024;

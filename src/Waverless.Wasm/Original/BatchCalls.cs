@@ -4,11 +4,11 @@ using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Original;
 
-/// <summary>
-/// Implements <c>kv_batch_ope</c> and <c>kv_batch_res</c> for one invocation. A batch is checked
-/// completely before any operation runs. Its writes are committed together, except that pending
-/// writes are committed before each lock or unlock operation.
-/// </summary>
+/// <summary>Implements <c>kv_batch_ope</c> and <c>kv_batch_res</c> for one invocation.</summary>
+/// <remarks>
+/// The whole batch is validated before it runs. Pending writes are committed together before each
+/// lock or unlock operation, and at the end of the batch.
+/// </remarks>
 internal sealed class BatchCalls
 {
     /// <summary>

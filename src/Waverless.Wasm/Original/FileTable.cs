@@ -37,8 +37,8 @@ internal sealed class FileTable
     }
 
     /// <summary>
-    /// Reads from a file into a buffer. Returns the number of bytes, which is lower than the
-    /// buffer's length at the end of the file.
+    /// Reads from a file into a buffer. Returns the number of bytes read. At the end of the file,
+    /// this can be less than the length of the buffer.
     /// </summary>
     /// <exception cref="GuestFaultException">The file is not open or cannot be read.</exception>
     internal int Read(int file, Span<byte> into, long offset)

@@ -101,9 +101,8 @@ internal sealed class MapFollower(
         );
 
     /// <summary>
-    /// Does two periodic tasks. First, increments the node's start counter, which is used to detect
-    /// an outdated copy of the node's store. Second, restarts all loops that watch the cluster's
-    /// metadata if this node is out of sync with that metadata.
+    /// Runs the periodic checks. Restarts the metadata watches if this node is out of sync. Also
+    /// increments the node's start counter, which is used to detect an outdated copy of its store.
     /// </summary>
     public async Task CheckAsync(CancellationToken ct)
     {
@@ -128,9 +127,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Returns whether this node is out of sync with the cluster's metadata. True if the metadata was
-    /// rolled back, or if the node still has not received a placement map that was already in the
-    /// metadata during the previous call.
+    /// Returns whether this node is out of sync with the metadata store. True if the store was rolled
+    /// back, or if this node still lacks the placement map that the previous check found.
     /// </summary>
     private async Task<bool> HasLostChangesAsync(CancellationToken ct)
     {
@@ -182,9 +180,8 @@ internal sealed class MapFollower(
             await EnterAsync(map, hasGreeted, ct);
         }
 
-        // Register this node, because the coordinator waits for the registration before it creates
-        // the first placement map. No metadata change is missed: the reads below see all changes made
-        // before the registration, and the watch sees all later ones.
+        // The coordinator needs this registration to create the first placement map. No metadata
+        // change is missed: the reads below cover earlier changes, and the watch covers later ones.
         var position = await store.GreetAsync(homes.Self, bootId, ct);
         Volatile.Write(ref _greeting, position.Number);
         await entry.RestoreAsync(Members, homes.Self == homes.Coordinator, ct);
@@ -206,8 +203,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Starts a timer that ends the wait for the first map of a new cluster. An unlimited wait could
-    /// deadlock: the map may require nodes that are started only after this node is ready.
+    /// Starts a timeout for the first placement map of a new cluster. The timeout prevents a
+    /// deadlock: the map may need other nodes that start only after this node is ready.
     /// </summary>
     private ITimer GiveUpSoon() =>
         time.CreateTimer(
@@ -224,10 +221,9 @@ internal sealed class MapFollower(
             return;
         }
 
-        // Determine whether this node has been in service before. Normally, its earlier registration
-        // shows this. If the metadata had no placement map at startup, there are two cases: in a new
-        // cluster, this node is new too; in a cluster that lost its map, assume that the node was in
-        // service.
+        // Determine whether this node has run in the cluster before. An earlier registration normally
+        // shows this. If there was no placement map at startup, assume that the node has run before,
+        // unless the cluster is new.
         var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -268,10 +264,9 @@ internal sealed class MapFollower(
     {
         if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
         {
-            // The new placement map is not a successor of this node's map, so their epochs cannot be
-            // compared. Replacing the map is safe, because EnterAsync has already checked this node's
-            // store. If data is missing, the node either serves no data or is configured to accept
-            // the loss.
+            // The new placement map does not derive from this node's map, so their epochs are not
+            // comparable. Replacing the map is safe: EnterAsync has already checked the store for
+            // missing data.
             homes.Adopt(map);
         }
 

@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Ensures that the cluster's metadata contains the latest placement map that any node has read. If
-/// the metadata was lost or restored from a backup, the nodes write their copy of the map back.
+/// Restores the latest placement map after the metadata store was lost or restored from a backup. The
+/// nodes write their copies of the map back to the store.
 /// </summary>
 /// <param name="store">The cluster's metadata.</param>
 /// <param name="homes">The map of this node.</param>

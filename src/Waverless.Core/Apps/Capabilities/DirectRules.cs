@@ -3,8 +3,8 @@ using Waverless.Runtime;
 namespace Waverless.Apps;
 
 /// <summary>
-/// Determines the commit mode of functions with <c>call: direct</c>. Such a function sends its
-/// response before it ends, so the response cannot depend on a commit at the end.
+/// Determines the commit mode of functions with <c>call: direct</c>. These functions respond while
+/// they are still running, so the response cannot wait for a final commit.
 /// </summary>
 internal static class DirectRules
 {

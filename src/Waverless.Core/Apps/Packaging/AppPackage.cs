@@ -20,10 +20,12 @@ public sealed record AppPackage(
     public const string FilesFolder = "files/";
 
     /// <summary>
-    /// Whether the package comes from the node's store or from a folder in the host's configuration.
-    /// An earlier run of the host may have accepted such a package. Settings that have no effect are
-    /// therefore only logged as warnings. In any other package, they cause a rejection.
+    /// Whether the package was loaded from the node's store or from a configured folder.
     /// </summary>
+    /// <remarks>
+    /// Settings without effect normally cause a package to be rejected. In a restored package they
+    /// cause only warnings, because the host may have accepted the package before.
+    /// </remarks>
     internal bool IsRestored { get; init; }
 
     /// <summary>Symbolic links: the relative path of each link and of its target.</summary>

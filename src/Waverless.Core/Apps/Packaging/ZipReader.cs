@@ -2,12 +2,11 @@ using System.Text;
 
 namespace Waverless.Apps.Packaging;
 
-/// <summary>
-/// Reads zips from untrusted sources. The reader is strict, so that other zip readers cannot
-/// interpret the same file differently: the central directory determines the entries, the header of
-/// each entry must match the directory, and entries must not overlap. Sizes in headers are
-/// verified.
-/// </summary>
+/// <summary>Reads zip files from untrusted sources.</summary>
+/// <remarks>
+/// The reader rejects files that other zip readers could interpret differently. Each entry's header
+/// must match the central directory, sizes must be correct, and entries must not overlap.
+/// </remarks>
 internal static class ZipReader
 {
     public static void Read(ReadOnlyMemory<byte> zip, PackageContent content)

@@ -36,9 +36,7 @@ internal static class KeyPrefix
         prefix.IndexOfAnyExcept((byte)0xFF) < 0;
 
     /// <summary>
-    /// Returns whether every key in the range <c>[prefix, to)</c> begins with the prefix. This is
-    /// true if <paramref name="to"/> is at most the prefix's upper bound: the first key that sorts
-    /// after all keys with the prefix.
+    /// Returns whether every key in the range <c>[prefix, to)</c> begins with the prefix.
     /// </summary>
     private static bool IsEnd(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> to)
     {

@@ -16,9 +16,8 @@ internal sealed record DeadLetterBounds
     public static readonly TimeSpan RetentionDefault = TimeSpan.FromDays(14);
 
     /// <summary>
-    /// Maximum size in bytes of the dead letters of one app. When the limit is reached, a function
-    /// whose event fails permanently is suspended, and its further events wait in the store until
-    /// there is room.
+    /// Maximum total size of an app's dead letters, in bytes. At this limit, the next permanent
+    /// failure suspends the failing function. Its events wait in the store until space is freed.
     /// </summary>
     public long PerAppBytesMax { get; init; } = PerAppBytesMaxDefault;
 

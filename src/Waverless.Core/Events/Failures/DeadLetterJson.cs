@@ -8,10 +8,10 @@ namespace Waverless.Events;
 /// <summary>Writes dead letters as JSON.</summary>
 internal static class DeadLetterJson
 {
-    /// <summary>Writes a page as properties of an object.</summary>
-    /// <param name="json">The writer, positioned within an object.</param>
+    /// <summary>Writes a page of dead letters as JSON properties.</summary>
+    /// <param name="json">Writer that is inside a JSON object.</param>
     /// <param name="letters">
-    /// The dead letters with the nodes that store them. The node is omitted if it is null.
+    /// The dead letters, each with the node that stores it. A null node is not written.
     /// </param>
     /// <param name="next">Id after which the next page starts. Null for the last page.</param>
     public static void WritePage(

@@ -42,9 +42,8 @@ internal sealed class DeadLetterKeeper : IDisposable
     public DeadLetterIndex Index { get; } = new();
 
     /// <summary>
-    /// Adds a new dead letter, and suspends <paramref name="lane"/> if the app's dead letters have
-    /// reached the size limit. This method does not block, because it can be called while the store
-    /// processes a commit.
+    /// Adds a dead letter. Suspends <paramref name="lane"/> if the app has reached its size limit for
+    /// dead letters. Does not block, so it is safe to call during a commit.
     /// </summary>
     public void Add(FunctionLane lane, DeadLetterId id, EventRecord record)
     {

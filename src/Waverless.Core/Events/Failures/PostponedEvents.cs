@@ -1,9 +1,8 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the postponed events of a lane, both while they wait for their due time and while they run.
-/// Detects duplicates, because disk reads can return these events again until their records are
-/// deleted. Not thread-safe: callers hold the lock of the lane.
+/// Tracks a lane's postponed events until they finish, so that an event is not queued twice when it
+/// is read from disk again. Not thread-safe: callers must hold the lane's lock.
 /// </summary>
 internal sealed class PostponedEvents(int countMax, int bytesMax)
 {

@@ -1,10 +1,12 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Keeps events in memory until their due time, with one timer for the earliest event.
-/// <see cref="EventBounds.LanePostponedMax"/> limits the number of events per function and partition.
-/// If the system clock is set back, all due times are moved back by the same amount.
+/// Keeps events in memory until they are due. If the system clock is set back, the due times move
+/// back by the same amount.
 /// </summary>
+/// <remarks>
+/// <see cref="EventBounds.LanePostponedMax"/> limits the number of events per function and partition.
+/// </remarks>
 internal sealed class DueQueue : IDisposable
 {
     /// <summary>

@@ -29,9 +29,8 @@ internal sealed class Backlog(long softMax, long hardMax)
         Interlocked.Add(ref _counters.GetOrAdd(app, static _ => new Counter()).Count, count);
 
     /// <summary>
-    /// Sets whether an app has suspended functions. While it does, only the hard limit applies to the
-    /// app. Without this exception, the waiting events of these functions would soon reach the soft
-    /// limit, and all calls to the app would be rejected.
+    /// Sets whether an app has suspended functions. Such an app is exempt from the soft backlog
+    /// limit. Otherwise, the events of its suspended functions would soon block all calls to the app.
     /// </summary>
     public void SetSuspended(string app, bool isSuspended) =>
         Volatile.Write(

@@ -64,9 +64,8 @@ internal sealed record EventParts
     public required CancellationToken Stopping { get; init; }
 
     /// <summary>
-    /// Maximum time to delay the record of an event's completion, so that another commit can include
-    /// the record. Zero if the store does not sync commits to disk: a separate commit is then cheaper
-    /// than waiting with a timer.
+    /// Maximum time that an event's completion waits to be batched with another commit. Zero if the
+    /// store does not sync to disk, because a separate commit is then cheaper than a timer.
     /// </summary>
     public TimeSpan CompletionDelay =>
         Engine.Capabilities.HasFlag(StorageCapabilities.SurvivesPowerLoss)

@@ -8,9 +8,8 @@ internal sealed partial class FunctionInvoker
     private const int MovesMax = 3;
 
     /// <summary>
-    /// Runs a function that uses a database transaction. Only the owner of the function's partition can
-    /// commit the transaction. If the partition moves during the call, the call runs again on the new
-    /// owner.
+    /// Runs a function that uses a database transaction. If the function's partition moves during the
+    /// call, the call is retried on the new owner, because only the owner can commit.
     /// </summary>
     private async ValueTask<InvocationResult> FollowAsync(
         ICallRouter router,

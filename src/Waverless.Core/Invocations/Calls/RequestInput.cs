@@ -5,7 +5,8 @@ using Waverless.Events;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Encodes and decodes the input of functions that read more of a request than its body.
+/// Encodes and decodes the input of functions that need the route values, headers, user or query
+/// string of a request.
 /// </summary>
 /// <remarks>
 /// If the caller does not wait for the response, the request is stored as the payload of a message.
@@ -18,9 +19,8 @@ internal static class RequestInput
     private const byte Separator = (byte)'\n';
 
     /// <summary>
-    /// Media type of a payload that contains the arguments of a typed client's call. The arguments
-    /// are encoded in the same way as for a detached call. Only host code and functions can use
-    /// this media type.
+    /// Media type for the arguments of a typed client's call. The class remarks describe the format.
+    /// Only host code and functions can use this media type.
     /// </summary>
     private const string ArgumentsType = "application/vnd.waverless.arguments";
 

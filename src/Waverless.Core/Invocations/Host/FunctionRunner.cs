@@ -200,8 +200,8 @@ internal sealed class FunctionRunner
             return new ValueTask<FunctionOutcome>(RerunHere(outcome, function, call));
         }
 
-        // Running a synchronous function again may block the thread, which is allowed only on a guest
-        // thread. Switch to a guest thread. If none is available, return the commit conflict.
+        // The retry of a synchronous function may block, so it must run on the GuestThreads pool. If
+        // the pool rejects the retry, return the commit conflict.
         var work = new GuestRerun(this, function, call, outcome);
         return _threads.TryQueue(work)
             ? new ValueTask<FunctionOutcome>(work.Task)
@@ -329,10 +329,11 @@ internal sealed class FunctionRunner
     }
 
     /// <summary>
-    /// Waits for an invocation to end, and runs the function again if its commit had a conflict. Do
-    /// not split this method: a second async method would add as much time as a fast function takes
-    /// to run.
+    /// Waits for an invocation to end, and retries the function after a commit conflict.
     /// </summary>
+    /// <remarks>
+    /// Do not split this method. A second async method would cost as much time as a fast function.
+    /// </remarks>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<FunctionOutcome> EndLaterAsync(
         ValueTask<FunctionOutcome> ending,

@@ -7,8 +7,8 @@ using System.Text.Json;
 namespace Waverless.Invocations.Idempotency;
 
 /// <summary>
-/// Hashes that determine whether two payloads represent the same request. JSON is compared by its
-/// content, because a client may use another member order or other white space when it retries.
+/// Hashes used to compare two payloads. The order of JSON properties and white space are ignored,
+/// because they can change when a client retries.
 /// </summary>
 /// <param name="Exact">SHA-256 hash of the bytes.</param>
 /// <param name="Meaning">

@@ -33,10 +33,13 @@ public enum CommitTag : byte
     Quota = 5,
 
     /// <summary>
-    /// Maximum number of timers (in <c>Number</c>) and of delayed messages (in
-    /// <c>Position.Revision</c>) in the partition. A commit that adds more is rejected as
-    /// <c>Overloaded</c>, or as <c>StorageFull</c> if <c>Position.Priority</c> is 1.
+    /// Limits the timers and delayed messages of the partition. <c>Number</c> is the limit for
+    /// timers, and <c>Position.Revision</c> is the limit for messages.
     /// </summary>
+    /// <remarks>
+    /// A commit that exceeds a limit is rejected as <c>Overloaded</c>. If <c>Position.Priority</c> is
+    /// 1, it is rejected as <c>StorageFull</c> instead.
+    /// </remarks>
     DeferredMax = 6,
 
     /// <summary>
@@ -112,8 +115,8 @@ public enum CommitTag : byte
     Cursor = 52,
 
     /// <summary>
-    /// Erases the past values of <c>Key</c> and of its index entries from the change log. Applies to
-    /// commits whose revision is greater than <c>Number</c> and at most <c>Position.Revision</c>.
+    /// Erases the old values of <c>Key</c> and its index entries from the change log. The revision
+    /// range is from <c>Number</c> (exclusive) to <c>Position.Revision</c> (inclusive).
     /// </summary>
     Forget = 53,
 }
@@ -147,8 +150,8 @@ public enum EventCondition : byte
     KeyExpired = 4,
 
     /// <summary>
-    /// The event is stored only if the target function's partition has no idempotency record for the
-    /// event. The store then writes that record with an expiry time.
+    /// Stores the event only if the target partition has no idempotency record for it. The store then
+    /// creates the record with an expiry time.
     /// </summary>
     RecordWasAbsent = 5,
 }

@@ -58,9 +58,8 @@ internal sealed class ClockGuard : IDisposable
     }
 
     /// <summary>
-    /// Records which partitions were written while the clock was ahead. Call this before any other
-    /// commit. The check reads the time of each partition's newest commit, and a new commit would
-    /// replace that time.
+    /// Records which partitions were written while the clock was ahead. Must be called before any
+    /// commit, because the check uses the timestamp of each partition's latest commit.
     /// </summary>
     /// <exception cref="StorageException">The store has failed.</exception>
     public async Task OpenAsync(CancellationToken ct)
@@ -118,8 +117,8 @@ internal sealed class ClockGuard : IDisposable
     private static TimeSpan ToSeconds(long ms) => TimeSpan.FromSeconds((ms + 500) / 1_000);
 
     /// <summary>
-    /// Marks a partition as written while the clock was ahead, by storing a <see cref="ClockNote"/> in
-    /// the partition. Does nothing if no commit of the partition has a time in the future.
+    /// Stores a <see cref="ClockNote"/> in a partition that was written while the clock was ahead.
+    /// Does nothing if the partition has no commit with a future timestamp.
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="clockMs">

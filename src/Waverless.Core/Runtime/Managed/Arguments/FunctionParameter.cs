@@ -31,10 +31,9 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
     [RequiresUnreferencedCode(DelegateBinding.Reflects)]
     public static FunctionParameter[] Of(Delegate function)
     {
-        // Take the parameter types from the delegate type, because they can be more specific than
-        // those of the target method (contravariance). Take names and attributes from the target
-        // method. If the delegate is closed over its first argument, the method has one more
-        // parameter than the delegate.
+        // Types come from the delegate, because they can be more specific (contravariance). Names and
+        // attributes come from the target method. That method has an extra first parameter if the
+        // delegate is closed over an argument.
         var wanted = function.GetType().GetMethod("Invoke")!.GetParameters();
         var declared = function.Method.GetParameters();
         var first = declared.Length - wanted.Length;
