@@ -87,11 +87,14 @@ public sealed class WaverlessOptions
     public TimeSpan DeadLetterRetention { get; set; } = TimeSpan.FromDays(14);
 
     /// <summary>
-    /// Maximum size of an app's dead letters in bytes. Each dead letter counts as at least 1 KiB.
-    /// Dead letters are never deleted to make room. If an event fails permanently at this limit,
-    /// its function is suspended. The function's events then wait until dead letters are replayed
-    /// or dropped, or until they expire.
+    /// Maximum total size of an app's dead letters in bytes. Each dead letter counts as at least 1
+    /// KiB.
     /// </summary>
+    /// <remarks>
+    /// Dead letters are never deleted to make room. If a new dead letter does not fit, the failing
+    /// function is suspended. Its events wait until dead letters are replayed, are dropped or
+    /// expire.
+    /// </remarks>
     /// <value>Default: 1 GiB. From 1 MiB to 1 TiB.</value>
     public long DeadLetterBytesMax { get; set; } = 1L << 30;
 
@@ -162,12 +165,14 @@ public sealed class WaverlessOptions
     public string ClusterName { get; set; } = "waverless";
 
     /// <summary>
-    /// Folder with the certificates of the cluster's nodes. It contains <c>authority.crt</c> and
-    /// <c>node.pem</c>, or <c>authority.pem</c>, from which a node creates its own certificate. If
-    /// all nodes of the cluster use loopback addresses, the authority is created automatically. A
-    /// relative path starts at the folder of the cluster file or, without a cluster file, at the
-    /// host's content root.
+    /// Folder that contains the cluster's certificates. A relative path starts at the folder of the
+    /// cluster file, or at the host's content root if there is no cluster file.
     /// </summary>
+    /// <remarks>
+    /// The folder must contain either <c>authority.crt</c> and <c>node.pem</c>, or
+    /// <c>authority.pem</c>. With <c>authority.pem</c>, the node creates its own certificate. If
+    /// all nodes use loopback addresses, the authority is created automatically.
+    /// </remarks>
     /// <value>Default: <c>waverless-certificates</c>.</value>
     public string CertificateFolder { get; set; } = "waverless-certificates";
 

@@ -1,9 +1,10 @@
 namespace Waverless.Transport;
 
 /// <summary>
-/// Measures the time since data last arrived from another node. Counts timer ticks instead of
-/// reading a clock, so that a node that got no CPU time for a while does not treat all other nodes
-/// as failed. One thread calls <see cref="Tick"/>, and any thread can call <see cref="End"/>.
+/// Measures the time since data last arrived from another node. The class counts timer ticks
+/// instead of reading a clock. Otherwise, a pause of this process would make all other nodes appear
+/// to have failed. Only one thread may call <see cref="Tick"/>. Any thread may call
+/// <see cref="End"/>.
 /// </summary>
 internal sealed class IdleClock
 {

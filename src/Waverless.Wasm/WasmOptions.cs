@@ -14,12 +14,12 @@ public sealed class WasmOptions
     public int InstancesMax { get; set; } = 1_000;
 
     /// <summary>
-    /// Number of bytes of memory that stay mapped after an instance ends, for the next instance in
-    /// the same slot of the instance pool. New instances start fastest if this value is at least as
-    /// large as the memory that guests usually use. Each warm slot can keep this much memory.
+    /// Bytes of memory that stay mapped in each warm slot of the instance pool after an instance
+    /// ends. New instances start fastest if this value covers the memory that modules typically
+    /// use.
     /// </summary>
     /// <value>
-    /// Default: 4 MiB. With this value, a guest that uses 3 MB runs 5 times as fast as with 1 MiB.
+    /// Default: 4 MiB. A module that uses 3 MB runs 5 times as fast with the default as with 1 MiB.
     /// </value>
     [Range(0, 1 << 30)]
     public int MemoryKeptBytes { get; set; } = 4 << 20;

@@ -93,9 +93,9 @@ internal static class DashboardRoutes
 }
 
 /// <summary>
-/// Adds the security headers of the dashboard. The page can load scripts, styles and data only from
-/// this node. Names, keys, payloads and logs are untrusted text: trusted types prevent the page
-/// from inserting them as HTML.
+/// Adds the dashboard's security headers. They allow the page to load scripts, styles and data only
+/// from this node. They also enforce Trusted Types, so the page cannot insert untrusted text, such
+/// as keys or logs, as HTML.
 /// </summary>
 internal static class PageHeaders
 {
@@ -115,9 +115,9 @@ internal static class PageHeaders
 }
 
 /// <summary>
-/// Decides which requests can load the dashboard. If keys or policies for the management API are
-/// configured, all requests can. Otherwise, only requests from this machine can, and their Host
-/// header must name this machine, which prevents DNS rebinding.
+/// Controls access to the dashboard's files. If the management API has keys or policies, all
+/// requests are allowed. Otherwise, a request must come from this machine. Its Host header must
+/// also name this machine, to prevent DNS rebinding.
 /// </summary>
 internal sealed class PageRules(WaverlessHttpOptions options)
 {

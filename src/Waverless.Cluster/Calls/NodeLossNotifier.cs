@@ -3,9 +3,8 @@ using Waverless.Cluster.Membership;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Cancels requests to a node that has left the cluster, or that has restarted and lost its
-/// requests. A connection to a host that has crashed can otherwise stay open for a long time.
-/// Thread-safe.
+/// Cancels pending requests to a node when that node leaves the cluster or restarts. Without this,
+/// a request to a crashed host could wait a long time on an open connection. Thread-safe.
 /// </summary>
 internal sealed class NodeLossNotifier
 {

@@ -151,9 +151,9 @@ internal sealed class ClusterMoves
                 await Task.Delay(MoveLimits.SweepEvery, _parts.Time, _parts.Stopping);
                 if (_parts.Members.IsReplaced)
                 {
-                    // Another process now runs with this node's id. Stop here, because the cleanup
-                    // can renew the node's registration, and a renewal would make the shard moves of
-                    // the new process fail.
+                    // Another process has taken over this node's id. Skip the cleanup, because it
+                    // can renew the node's registration. A renewal would make the other process's
+                    // shard moves fail.
                     return;
                 }
 
@@ -187,9 +187,8 @@ internal sealed class ClusterMoves
     }
 
     /// <summary>
-    /// Waits until this node has no shards and has been idle for a while, then records that it has
-    /// left the cluster. The idle period is needed because other nodes can send invocations until
-    /// they are notified that this node is leaving.
+    /// Waits until this node has no shards and stays idle, then records that the node has left. The
+    /// idle period gives other nodes time to stop sending invocations to this node.
     /// </summary>
     private async Task EndAsync()
     {

@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Creates ids for this node's commits. The id makes it safe to retry a commit after the connection
-/// to the partition's owner was lost. Several client ids are used in turn, because the store keeps
-/// only the latest 64 command ids of each client. Thread-safe.
+/// Creates command ids for this node's commits, so that a commit can be retried safely after a lost
+/// connection. The class rotates through several client ids, because the store keeps only 64
+/// command ids per client. Thread-safe.
 /// </summary>
 /// <param name="bootId">Identifies this start of the node.</param>
 internal sealed class CommandIds(ulong bootId)

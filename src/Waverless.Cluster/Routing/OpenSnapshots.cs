@@ -4,13 +4,14 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Partition snapshots that this node keeps open for other nodes, up to a maximum number. Opening a
-/// snapshot closes the idle ones, because the nodes that read them may have failed.
+/// The partition snapshots that this node keeps open for other nodes. The number of snapshots is
+/// limited. Idle snapshots are closed whenever a new one is opened, because their readers may have
+/// failed.
 /// </summary>
 /// <param name="time">Measures how long a snapshot is idle.</param>
 /// <param name="firstId">
-/// Starting value for snapshot ids. It differs for each node and each restart, so that an id never
-/// refers to a snapshot of another node.
+/// Starting value for snapshot ids. The value differs for each node and restart, so that ids do not
+/// collide.
 /// </param>
 internal sealed class OpenSnapshots(TimeProvider time, ulong firstId)
 {

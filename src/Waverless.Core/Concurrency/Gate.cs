@@ -8,12 +8,19 @@ namespace Waverless.Concurrency;
 /// is a free slot.
 /// </summary>
 /// <remarks>
-/// Calls are normally admitted in order. During an overload, when the oldest call has waited longer
-/// than <see cref="StandingMax"/>, the newest call is admitted first (adaptive LIFO). The callers
-/// of the oldest calls have probably timed out, and running those calls would waste capacity long
-/// after the overload has ended. Triggered work has no waiting caller, so it keeps its order and
-/// receives every second slot during an overload. Calls from other functions have priority and are
-/// never rejected, because each calling function occupies a slot while it waits.
+/// <para>
+/// Calls are normally admitted in order. If the oldest call has waited longer than
+/// <see cref="StandingMax"/>, the gate is overloaded and admits the newest call first (adaptive
+/// LIFO). The oldest callers have probably timed out by then.
+/// </para>
+/// <para>
+/// Triggered work has no caller that can time out. It keeps its order and gets every second slot
+/// during an overload.
+/// </para>
+/// <para>
+/// Calls from other functions have priority and are never rejected, because the calling function
+/// holds a slot while it waits.
+/// </para>
 /// </remarks>
 /// <param name="concurrency">Maximum number of concurrent calls.</param>
 /// <param name="queueMax">Maximum number of waiting calls.</param>

@@ -1,9 +1,9 @@
 namespace Waverless.Concurrency;
 
 /// <summary>
-/// Counts the calls, events and background tasks that are running on a node, so that a test can
-/// wait until the node is idle. Work that starts other work ends only after the other work has been
-/// counted. The count is therefore 0 only if nothing is running. Thread-safe.
+/// Counts a node's running calls, events and background tasks, so that a test can wait until the
+/// node is idle. Follow-up work is counted before the original work ends, so the count never drops
+/// to 0 in between. Thread-safe.
 /// </summary>
 internal sealed class NodeActivity
 {

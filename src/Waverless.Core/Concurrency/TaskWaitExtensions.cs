@@ -59,10 +59,9 @@ internal static class TaskWaitExtensions
 
     private static TaskCompletionSource FirstOf(Task task)
     {
-        // GetAwaiter is used because its callback runs on the current scheduler. Do not set
-        // RunContinuationsAsynchronously: as with Task.WaitAsync, the waiting code must resume
-        // synchronously if possible. This lets a cancelled wait end before other code reacts to the
-        // same cancellation.
+        // GetAwaiter runs its callback on the current scheduler. Do not set
+        // RunContinuationsAsynchronously. A cancelled wait must end before other code reacts to the
+        // same cancellation, as it does with Task.WaitAsync.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

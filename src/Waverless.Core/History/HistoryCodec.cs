@@ -8,13 +8,15 @@ using Waverless.Kv;
 
 namespace Waverless.History;
 
-/// <summary>
-/// Encodes and decodes history records. A record starts with a <see cref="HistoryRecordHeader"/>. The
-/// header is followed by length-prefixed (LEB128) values: app, function, key, version, method, path,
-/// caller, repeated invocation, error and the event's app. If the event's app is not empty, the
-/// event's partition, revision and ordinal follow. The record ends with the input, the output and the
-/// log lines.
-/// </summary>
+/// <summary>Encodes and decodes history records.</summary>
+/// <remarks>
+/// A record has four parts:
+/// 1. A <see cref="HistoryRecordHeader"/>.
+/// 2. Length-prefixed (LEB128) values: app, function, key, version, method, path, caller, repeated
+/// invocation, error and the event's app.
+/// 3. The event's partition, revision and ordinal, unless the event's app is empty.
+/// 4. The input, the output and the log lines.
+/// </remarks>
 internal static class HistoryCodec
 {
     [ThreadStatic]

@@ -33,8 +33,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     /// <summary>
-    /// Returns the unique part of a new job id. The value is unpredictable, because the id is
-    /// sufficient to read a job's status over HTTP, unless the job belongs to a user.
+    /// Returns the unique part of a new job id. The value must be unpredictable: if a job has no
+    /// user, the id alone grants access to its status over HTTP.
     /// </summary>
     public string NewKey()
     {

@@ -12,10 +12,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Lowest job key that this page may contain. Null if there is no limit. Partitions are scanned
-    // from high keys (new jobs) to low keys. If a scan stops early, this field is raised to the last
-    // key that the scan read. Jobs with lower keys are left for a later page to keep the pages
-    // sorted.
+    // Lowest job key that this page may contain. Null if there is no lower bound. Scans run from
+    // high keys to low keys. A partition scan that stops early raises the bound to the last key it
+    // read, so that the pages stay sorted.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)

@@ -6,15 +6,14 @@ using System.Text;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Creates and checks the continuation tokens of scans. A token contains the last key that was
-/// returned and a signature. The signature is computed with the store's secret and covers all
-/// parameters of the scan. A token therefore cannot be forged, changed or used for another scan.
+/// Creates and checks the continuation tokens of scans. A token contains the last returned key and
+/// a signature. The signature covers all scan parameters, so a token cannot be forged, changed or
+/// used for another scan.
 /// </summary>
 /// <remarks>
-/// Layout before the base64url encoding, with sizes in bytes: version (1), incarnation (4,
-/// little-endian), signature (16), key. Version 1 is signed with the store's own secret. Version 2
-/// is signed with a secret that the nodes of a cluster share. Its incarnation is 0, because each
-/// node's store has an incarnation of its own.
+/// Format before base64url encoding: version (1 byte), incarnation (4 bytes, little-endian),
+/// signature (16 bytes), key. Version 1 is signed with the store's secret. Version 2 is signed with
+/// the cluster's shared secret and has incarnation 0, because incarnations differ between nodes.
 /// </remarks>
 internal sealed class ScanToken(
     ReadOnlyMemory<byte> secret,

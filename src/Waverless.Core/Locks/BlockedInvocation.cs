@@ -3,10 +3,10 @@ using Waverless.Invocations;
 namespace Waverless.Locks;
 
 /// <summary>
-/// An invocation that waits for other invocations, either for a lock or for admission to a function
-/// that it calls.
+/// An invocation that is blocked by other invocations. It is waiting for a lock, or for a free slot
+/// in a function that it calls.
 /// </summary>
-/// <param name="waiter">The waiting invocation. The invocations that called it wait too.</param>
+/// <param name="waiter">The blocked invocation. Its callers are blocked too.</param>
 /// <param name="bound">Cancellation source that can end the wait.</param>
 internal abstract class BlockedInvocation(Invocation waiter, WaitBound bound) : IWaitReason
 {

@@ -4,11 +4,13 @@ using Waverless.Kv;
 namespace Waverless.Locks;
 
 /// <summary>
-/// Encodes the system record of a held lock. The record's key consists of "lock/", the locked key,
-/// a zero byte, the boot id (8 bytes) and the number of the lock (8 bytes). Its value consists of
-/// the version (1 byte) and the mode (1 byte). The boot id changes with each restart, so records
-/// from before a restart do not match any new lock.
+/// Encodes the system record of a held lock. The boot id changes with each restart, so an old
+/// record never matches a new lock.
 /// </summary>
+/// <remarks>
+/// Key: "lock/", the locked key, a zero byte, boot id (8 bytes), lock number (8 bytes).
+/// Value: version (1 byte), mode (1 byte).
+/// </remarks>
 internal static class LockRecord
 {
     private const byte Version = 1;

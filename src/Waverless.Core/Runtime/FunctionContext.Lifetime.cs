@@ -10,8 +10,8 @@ public sealed partial class FunctionContext
 {
     /// <summary>
     /// Token that is cancelled when the deadline passes, the caller cancels the invocation or the
-    /// node stops. After the deadline, the function has at least a second in which it can still read
-    /// and write. Must not be used after the function has returned.
+    /// node stops. The function can still read and write for at least one second after the
+    /// deadline. Do not use the token after the function has returned.
     /// </summary>
     public CancellationToken CancellationToken
     {

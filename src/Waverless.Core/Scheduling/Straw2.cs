@@ -3,17 +3,15 @@ using Waverless.Binary;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Implements weighted rendezvous hashing with the straw2 algorithm of CRUSH. Each node gets the
-/// score -ln(u) / weight, where u is a hash of key and node in (0, 1], and the node with the lowest
-/// score is selected. Nodes are selected in proportion to their weights. If one weight changes,
-/// keys move only to or from that node. The algorithm must never change: the same input gives the
-/// same result on every platform and in every version. Does not allocate.
+/// Implements weighted rendezvous hashing (the straw2 algorithm of CRUSH). Nodes are selected in
+/// proportion to their weights. If a node's weight changes, keys move only to or from that node.
+/// Does not allocate.
 /// </summary>
 /// <remarks>
-/// The hash and the logarithm use integers (<see cref="FrozenHash"/>, <see cref="FixedLog"/>). The
-/// conversion and the division that follow are single IEEE 754 operations, which are rounded in the
-/// same way everywhere. If two scores are equal, the lower id is selected, so the order of the
-/// nodes does not matter.
+/// The result must be the same on every platform and in every version. The hash and the logarithm
+/// therefore use integers (<see cref="FrozenHash"/>, <see cref="FixedLog"/>), and the remaining
+/// IEEE 754 operations round identically everywhere. Ties go to the lower node id, so the order of
+/// the nodes does not matter.
 /// </remarks>
 internal static class Straw2
 {
@@ -24,9 +22,9 @@ internal static class Straw2
         Next(key, straws, [], distinctDomains: false);
 
     /// <summary>
-    /// Selects several nodes for a key, best first. The nodes come from different failure domains until
-    /// all domains are used. Requesting more nodes does not change the first ones, provided that no
-    /// domain is used twice.
+    /// Selects several nodes for a key, best first. A failure domain is used twice only after all
+    /// domains have been used. As long as no domain is used twice, requesting more nodes does not
+    /// change the first ones.
     /// </summary>
     /// <param name="key">The key to place.</param>
     /// <param name="straws">The nodes. Their ids must be distinct.</param>

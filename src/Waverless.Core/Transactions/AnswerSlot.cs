@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Specifies the partition and the key under which the result of a call is stored. If the called
-/// function commits to this partition, its commit includes the result. After a crash, the store then
-/// has either both the function's writes and the result, or neither.
+/// The partition and key that store the result of a call. If the called function commits to this
+/// partition, the result is part of that commit. The writes and the result are then stored
+/// atomically.
 /// </summary>
 internal sealed class AnswerSlot(PartitionId partition, byte[] key, byte[] hash, long deadlineMs)
 {

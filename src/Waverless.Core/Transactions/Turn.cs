@@ -1,9 +1,9 @@
 namespace Waverless.Transactions;
 
 /// <summary>
-/// The exclusive right to commit to a partition, held by one run of an atomic function. Meanwhile,
-/// the commits of other atomic functions wait. The holder must dispose this object before it waits
-/// for anything that may depend on another run, such as a lock or a call to another function.
+/// An atomic function's exclusive right to commit to a partition. Commits of other atomic functions
+/// wait until this object is disposed. Dispose it before waiting for a lock, a function call or
+/// anything else that may depend on another run.
 /// </summary>
 internal sealed class Turn(ExclusiveTurns turns, ExclusiveTurns.Waiter waiter) : IDisposable
 {

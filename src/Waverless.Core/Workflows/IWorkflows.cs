@@ -3,13 +3,13 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Starts workflows, sends events to them and reads their status. Available through dependency injection. In
-/// a function, use the methods of its context to start workflows and to send events. Thread-safe.
+/// Starts workflows, sends events to them and reads their status. Get this service through
+/// dependency injection. Inside a function, start workflows and send events through the function's
+/// context instead. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Each method takes the address of the function with the workflow's code, as <c>app/function</c>, and the id
-/// of the workflow. The status is kept for 7 days after the workflow ends, unless
-/// <c>Waverless:JobRetention</c> sets another time.
+/// A workflow is identified by its function (<c>app/function</c>) and its id. The status of an
+/// ended workflow is kept for <c>Waverless:JobRetention</c>, 7 days by default.
 /// </remarks>
 public interface IWorkflows
 {

@@ -3,12 +3,11 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>Divides the code of a type into workflow code, the code of steps, and other code.</summary>
+/// <summary>Classifies the code of a type as workflow code, step code or other code.</summary>
 /// <remarks>
-/// Methods, lambdas, local functions and delegate variables form a call graph. Functions with a
-/// workflow context parameter are workflow code, and the arguments of <c>Step</c> are step code. All
-/// code that step code calls is step code too. Workflow code passes its category on only to lambdas,
-/// local functions and delegate variables, not to methods without a context parameter.
+/// A function with a workflow context parameter is workflow code. So are the lambdas, local
+/// functions and delegate variables that workflow code calls. A delegate passed to <c>Step</c> is
+/// step code, and so is everything that step code calls.
 /// </remarks>
 internal sealed class WorkflowCode
 {
@@ -96,9 +95,9 @@ internal sealed class WorkflowCode
         _runs.TryGetValue(node, out var callees) ? callees : [];
 
     /// <summary>
-    /// Returns the name of the workflow context that a function uses. The context is either a
-    /// parameter of the function, or a captured variable on which a lambda or local function calls a
-    /// method such as <c>Step</c>. Returns null if there is no such context.
+    /// Returns the name of a function's workflow context, or null if the function has none. The
+    /// context is normally a parameter. A lambda or local function can also use a captured context,
+    /// for example by calling <c>Step</c>.
     /// </summary>
     private string? ContextNameOf(ISymbol function)
     {
@@ -182,10 +181,9 @@ internal sealed class WorkflowCode
     }
 
     /// <summary>
-    /// Classifies a delegate by how it is used. A delegate that is passed to <c>Step</c> is step
-    /// code. Otherwise, the delegate is added to the call graph under the function that runs it or
-    /// the local variable that holds it. If the caller is unknown, for example because the delegate
-    /// is returned or stored in a field, nothing is recorded.
+    /// Classifies a delegate by its use. A delegate passed to <c>Step</c> is step code. Any other
+    /// delegate is linked in the call graph to its caller or to its local variable. A delegate with
+    /// an unknown caller, such as one stored in a field, is ignored.
     /// </summary>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {

@@ -14,8 +14,8 @@ namespace Waverless.Hosting.Cluster;
 /// </summary>
 internal sealed class ConfiguredNodes
 {
-    // Configuration paths of the parsed values. Each value's index in this list is passed to the
-    // parser as the value's line number, so that an error can be mapped back to its path.
+    // Maps line numbers in parser errors to configuration paths. Configuration values have no line
+    // numbers, so the parser receives an index into this list instead.
     private readonly List<string> _paths = [];
 
     private ConfiguredNodes() { }

@@ -42,9 +42,8 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
         );
 
     /// <summary>
-    /// Maps a problem with the node's data to a health status. A node that waits for other nodes
-    /// counts as degraded, not unhealthy, because an orchestrator might not start those nodes until
-    /// the waiting node is ready.
+    /// Maps a problem with the node's data to a health status. Waiting for other nodes counts only
+    /// as degraded, because an orchestrator might not start them until this node is ready.
     /// </summary>
     private static HealthCheckResult Of(DataConcern concern) =>
         concern.Code == DataConcern.NodesAwaited

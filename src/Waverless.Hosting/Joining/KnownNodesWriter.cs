@@ -6,8 +6,8 @@ using Waverless.Diagnostics;
 namespace Waverless.Hosting.Joining;
 
 /// <summary>
-/// Saves the list of known nodes whenever it changes, so that a node that has joined finds the
-/// cluster after a restart even if the nodes it joined through no longer exist.
+/// Saves the list of known nodes whenever the list changes. After a restart, this node uses the
+/// list to find the cluster, even if the nodes that it first contacted no longer exist.
 /// </summary>
 internal sealed class KnownNodesWriter(ClusterMember cluster, JoinedFolder folder, ILogger logger)
 {

@@ -15,11 +15,11 @@ internal static class PackedFiles
     /// <summary>Maximum total size of the unpacked files in bytes.</summary>
     public const long BytesMax = 1L << 30;
 
-    /// <summary>Packs files.</summary>
+    /// <summary>Writes files to a zip archive.</summary>
     /// <param name="root">Folder that the paths in the archive are relative to.</param>
     /// <param name="files">Paths of the files.</param>
     /// <param name="date">
-    /// Modification time that the app version's files had when <paramref name="files"/> were created.
+    /// Modification time of the app files from which <paramref name="files"/> were generated.
     /// </param>
     /// <param name="into">Archive to write.</param>
     /// <exception cref="IOException">

@@ -4,8 +4,8 @@ using Waverless.Processes.Wire;
 namespace Waverless.Processes.Connections;
 
 /// <summary>
-/// Exchanges frames of the process protocol with a process. Implementations translate them if the
-/// process uses another protocol. Writing is thread-safe, but reading is not.
+/// Exchanges frames with an app's process. If the process does not use the process protocol, the
+/// implementation translates the frames. Writing is thread-safe, but reading is not.
 /// </summary>
 internal interface IFrameChannel : IDisposable
 {
@@ -36,9 +36,9 @@ internal interface IFrameChannel : IDisposable
     bool Write(Frame frame, bool isOneOfMany = false);
 
     /// <summary>
-    /// Announces that a waiting caller is about to resume and will probably write a frame. Frames
-    /// may be held back until then, so that they are sent together. Each call must be followed by a
-    /// call of <see cref="Came"/>.
+    /// Signals that a caller is about to resume and will probably write a frame. The channel may
+    /// delay queued frames to send them together with that frame. Call <see cref="Came"/> once for
+    /// each call to this method.
     /// </summary>
     void Expect();
 

@@ -98,8 +98,8 @@ internal sealed class ProcessApp(
     }
 
     /// <summary>
-    /// Calls a function through the process protocol. This is deliberately one long method, because
-    /// each additional async method would cost more time per call than handling the call's frames.
+    /// Calls a function through the process protocol. Do not split this method: each additional
+    /// async method would cost more than handling the call's frames.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<InvocationResult> CallAsync(
@@ -112,8 +112,8 @@ internal sealed class ProcessApp(
         ProcessInstance? process = null;
         try
         {
-            // Apps that use the library of the original Waverless can declare 'call: direct', but
-            // their functions are called through the process protocol, not over HTTP.
+            // Apps built for the original Waverless do not serve HTTP. Their functions are called
+            // through the process protocol even if they declare 'call: direct'.
             if (call.Function.IsDirectOnly && call.App?.Loaded.Traits.AnswersHttp != false)
             {
                 return Fail(

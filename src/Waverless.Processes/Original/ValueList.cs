@@ -4,10 +4,9 @@ using Google.Protobuf;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// Encodes a list of values as a single value, because a key in the original Waverless can have several
-/// values. A list with one value is stored as that value, so that other apps can read and write it.
-/// Other lists are stored as a marker, followed by the length (4 bytes, big-endian) and the bytes of
-/// each value.
+/// Encodes a list of values as one value, because the original Waverless allows several values per
+/// key. A single value is stored unchanged, so that other apps can read and write it. Any other
+/// list is stored as a marker, then each value with a length prefix (4 bytes, big-endian).
 /// </summary>
 internal static class ValueList
 {

@@ -27,8 +27,8 @@ internal sealed class AppFolder(string root)
     private readonly Dictionary<string, int> _users = [];
 
     /// <summary>
-    /// Unpacks a package unless its folder exists, and keeps the folder until <see cref="Leave"/>
-    /// is called.
+    /// Returns the folder of a package, and unpacks the package first if needed. The folder is kept
+    /// until <see cref="Leave"/> is called.
     /// </summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     /// <exception cref="UnauthorizedAccessException">

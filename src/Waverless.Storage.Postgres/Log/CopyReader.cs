@@ -6,9 +6,9 @@ using Waverless.Kv.Logs;
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>
-/// Passes the records of a binary <c>COPY</c> of keys and values to a log reader. Unlike Npgsql's
-/// binary exporter, this class receives further data while the log reader stores the records. Large
-/// partitions therefore load faster.
+/// Passes the keys and values of a binary <c>COPY</c> to a log reader. Unlike Npgsql's binary
+/// exporter, this class keeps receiving while the reader stores records, so large partitions load
+/// faster.
 /// </summary>
 internal static class CopyReader
 {

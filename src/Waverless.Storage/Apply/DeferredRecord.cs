@@ -16,8 +16,8 @@ internal static class DeferredRecord
     private const int ValueBytes = 3 * sizeof(long);
 
     /// <summary>
-    /// Reads a partition's stored numbers of timers, delayed messages and idempotency keys. Counts
-    /// the records instead if an earlier version wrote the store without these numbers.
+    /// Reads a partition's stored counts of timers, delayed messages and idempotency keys. Earlier
+    /// versions did not store these counts. If they are missing, the method counts the records.
     /// </summary>
     public static DeferredCounts Load(IKeyspaceView keyspace, PartitionKeys keys)
     {
@@ -65,8 +65,8 @@ internal static class DeferredRecord
         : default;
 
     /// <summary>
-    /// Returns how much an event adds to the partition's counts: one delayed message if the event is
-    /// delayed, otherwise nothing. The key must not include the partition prefix.
+    /// Returns the counts for one event: one delayed message if the event is delayed, otherwise
+    /// zero. Pass the event's key without the partition prefix.
     /// </summary>
     public static DeferredCounts OfEvent(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && key[0] == (byte)EventState.Delayed ? new(0, 1) : default;

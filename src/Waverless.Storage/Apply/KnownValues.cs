@@ -40,8 +40,8 @@ internal sealed class KnownValues
     }
 
     /// <summary>
-    /// Updates the cache with the changes of an accepted commit. Called after all operations of the
-    /// commit are applied, because the commit's events depend on the previous values.
+    /// Updates the cache with the changes of an accepted commit. Call this method only after all
+    /// operations are applied, because the commit's events are computed from the old values.
     /// </summary>
     public void Apply(Commit commit, ulong revision)
     {

@@ -13,10 +13,9 @@ internal sealed class PlainBody(WireChannel channel) : IStreamBody
     public int HeadRoom => 0;
 
     /// <summary>
-    /// Reads the available data. Cancelling a QUIC read would abort the stream's incoming direction,
-    /// so only the wait for data can be cancelled. The method waits with a zero-byte read, which
-    /// completes when data is available. After a cancellation, the next call reuses that pending
-    /// read.
+    /// Reads the available data. Cancelling a QUIC read aborts the stream's incoming direction, so
+    /// the method first waits for data with a zero-byte read. Cancellation ends only that wait. The
+    /// zero-byte read stays pending, and the next call reuses it.
     /// </summary>
     public async ValueTask<int> ReadAsync(Memory<byte> into, CancellationToken ct)
     {

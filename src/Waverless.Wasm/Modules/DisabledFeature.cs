@@ -1,9 +1,8 @@
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Determines which disabled feature a rejected module uses, and how to build the module without that
-/// feature. Wasmtime's C API reports the cause only in its error messages, so tests check that these
-/// messages have not changed.
+/// Explains why Wasmtime rejected a module: names the disabled feature and suggests a fix. Wasmtime
+/// reports the feature only in its error text, so tests check that this text does not change.
 /// </summary>
 internal static class DisabledFeature
 {

@@ -21,15 +21,14 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
         "Expected 'key' with the key in UTF-8, or 'keyBase64' if the key is not text.";
 
     /// <summary>
-    /// Whether the request names a partition to which the key does not belong under the current
-    /// manifest. The key may have been written to that partition under an earlier manifest.
+    /// Whether the requested partition differs from the key's partition under the current manifest.
+    /// An earlier manifest may have placed the key in the requested partition.
     /// </summary>
     public bool IsElsewhere { get; private init; }
 
     /// <summary>
-    /// Returns a request handler that reads the app and the key from the request and calls the
-    /// endpoint. Only names of deployed apps are accepted, because the cluster stores its own
-    /// secrets under other names.
+    /// Wraps an endpoint in a handler that reads the app and the key from the request. The handler
+    /// accepts only deployed apps, because the cluster stores its secrets under other app names.
     /// </summary>
     public static RequestDelegate Answered(
         NodeAccess node,
@@ -56,9 +55,8 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
         });
 
     /// <summary>
-    /// Returns a request handler for an endpoint that changes a key. Works like
-    /// <see cref="Answered"/>, but rejects a request that names a partition to which the key does
-    /// not belong.
+    /// Wraps an endpoint that changes a key, like <see cref="Answered"/>. The handler also rejects
+    /// the request if the key does not belong to the requested partition.
     /// </summary>
     public static RequestDelegate Changed(
         NodeAccess node,
@@ -111,9 +109,8 @@ internal readonly record struct KeyPlace(PartitionId Partition, KvKey Key)
     }
 
     /// <summary>
-    /// Returns whether a query is valid UTF-8 after decoding. The server leaves invalid escaped
-    /// bytes as they are: <c>%FF</c> would then be read as a key of three characters, which is a
-    /// different key.
+    /// Returns whether a query string decodes to valid UTF-8. The web server does not decode
+    /// invalid bytes, so it would mistake <c>%FF</c> for a key of three characters.
     /// </summary>
     private static bool IsText(QueryString query)
     {

@@ -41,8 +41,8 @@ internal sealed class Suspicion
     }
 
     /// <summary>
-    /// Records that another node suspects the member too. Returns false if that node was already
-    /// recorded, or if more nodes can no longer shorten the timeout.
+    /// Records that another node also suspects the member. Returns false if that node is already
+    /// recorded, or if the timeout is already at its minimum.
     /// </summary>
     public bool Share(NodeId by) => _by.Count <= _sharersMax && _by.Add(by);
 }

@@ -9,8 +9,8 @@ namespace Waverless.Cluster.Moves;
 
 /// <summary>
 /// Takes nodes out of service. A leaving node gets no new invocations, and its partitions move to
-/// other nodes. Any node can start a departure. Its state is stored in the cluster's metadata, so the
-/// departure continues even if a node fails. Thread-safe.
+/// other nodes. Any node can start a departure. The progress is stored in the cluster's metadata,
+/// so a departure survives node failures. Thread-safe.
 /// </summary>
 internal sealed class ClusterDeparture(
     MapStore store,
@@ -122,9 +122,8 @@ internal sealed class ClusterDeparture(
     private Task<bool> TryChangeAsync(NodeId node, State from, State to, CancellationToken ct) =>
         AskAsync(async () =>
         {
-            // The last two workers must not leave at the same time. A node is therefore marked as
-            // leaving only if another worker is in service and that worker's member record is
-            // unchanged at the time of the commit.
+            // The last two workers must not leave at the same time. Find another worker that is in
+            // service, and commit only if that worker's record is still unchanged.
             (NodeId, ulong)? other = to == State.Leaving ? await FindOtherAsync(node, ct) : null;
             var (entry, number) = await FindAsync(node, ct);
             if (entry.State != from)

@@ -4,8 +4,8 @@ using System.Text;
 namespace Waverless.Apps;
 
 /// <summary>
-/// A function's permission to access the keys that match one pattern. If the keys belong to another
-/// app, the permission covers only the keys and operations that the other app shares.
+/// A function's permission to access the keys that match one pattern. Access to another app's keys
+/// is limited to the keys and operations that the owning app shares.
 /// </summary>
 internal sealed class Capability(KeyPatternGrant grant, ImmutableArray<AppShare> shares)
 {

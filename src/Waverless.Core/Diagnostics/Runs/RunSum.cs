@@ -82,8 +82,8 @@ internal sealed class RunSum
     public RunCounts ToCounts() => new(Invocations, Failures, ColdStarts, Times());
 
     /// <summary>
-    /// Encodes the histogram as two LEB128 numbers for each non-empty bucket: the difference between
-    /// its index and that of the previous non-empty bucket, and its count.
+    /// Encodes the histogram. Each non-empty bucket is written as two LEB128 numbers: the distance
+    /// from the previous non-empty bucket, and the count.
     /// </summary>
     private byte[] Times()
     {

@@ -3,11 +3,14 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Reads the events of a lane from disk when there is room in memory. Only one read runs at a time.
-/// Events that wait for a retry are read first, because they block later events with the same
-/// ordering key. Next are the events that were left on disk while their ordering key was in use. All
-/// other events are read last.
+/// Reads a lane's events from disk when there is room in memory. Only one read runs at a time.
 /// </summary>
+/// <remarks>
+/// Events are read in this order:
+/// 1. Events awaiting a retry, because they block later events with the same ordering key.
+/// 2. Events that were left on disk because their ordering key was in use.
+/// 3. All other events.
+/// </remarks>
 /// <param name="inbox">Inbox of the partition.</param>
 /// <param name="lane">The lane.</param>
 /// <param name="parts">Reads the events from the store.</param>

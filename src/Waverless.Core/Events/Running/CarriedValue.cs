@@ -4,10 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Value of the key that caused an event. When the event runs on another node, the partition's owner
-/// sends the value along. This saves a network call if the function's first request reads that key.
-/// The commit validates this read like any other read. Later requests do not use the value, because
-/// it could be older than data that the function has already read or written.
+/// The value of an event's key, sent with the event to the node that runs the function. It saves a
+/// network call if the function reads that key first. The commit validates this read like any
+/// other. Later reads ignore the value, because it may be stale by then.
 /// </summary>
 /// <param name="key">The key, as stored by the partition's owner.</param>
 /// <param name="read">Result of the owner's read.</param>
@@ -15,10 +14,9 @@ namespace Waverless.Events;
 internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> value)
 {
     /// <summary>
-    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, sending
-    /// this many bytes takes about one round trip, so little time is lost if the function never reads
-    /// the value. Memory use is also limited: a partition's owner runs at most 32 events per function
-    /// and partition on other nodes at once.
+    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, this
+    /// size takes about one round trip to send, so an unused value wastes little time. Memory use
+    /// stays bounded, because at most 32 events per function and partition run remotely at once.
     /// </summary>
     public const int BytesMax = 256 * 1024;
 
@@ -28,9 +26,9 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     public bool WasRead { get; private set; }
 
     /// <summary>
-    /// Returns the value that was sent with the event, if this is the function's first request and
-    /// <paramref name="asked"/> is the event's key. Otherwise returns null, and the caller must read
-    /// the key from the partition's owner.
+    /// Returns the value that was sent with the event. Returns null unless this is the function's
+    /// first request and <paramref name="asked"/> is the event's key. The caller must then read the
+    /// key from the partition's owner.
     /// </summary>
     public KvRead? Take(KvKey asked, IBufferWriter<byte> into)
     {

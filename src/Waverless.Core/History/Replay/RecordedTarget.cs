@@ -4,8 +4,8 @@ using Waverless.Runtime.Managed;
 namespace Waverless.History;
 
 /// <summary>
-/// Path of a request in the history. If the function also received the query string, a question
-/// mark and the query string follow the path. A question mark in the path itself is escaped.
+/// Formats a request's target for the history, as <c>path</c> or <c>path?query</c>. The query
+/// string is included only if the function received it. Question marks in the path are escaped.
 /// </summary>
 internal static class RecordedTarget
 {
@@ -50,8 +50,8 @@ internal static class RecordedTarget
         call.Event is { } record ? IncomingRequest.Of(record) : null;
 
     /// <summary>
-    /// Returns whether a request's query string is empty or is used as the payload. In both cases,
-    /// the history does not need to store the query string with the path.
+    /// Returns whether a request's query string is empty or serves as the payload. The history does
+    /// not append such a query string to the path.
     /// </summary>
     private static bool IsPayload(InvocationRequest? request) =>
         request?.HttpHead is { IsQueryOnly: false } head
@@ -76,9 +76,9 @@ internal static class RecordedTarget
     }
 
     /// <summary>
-    /// Masks the values of sensitive fields in a recorded query string, and wherever the same values
-    /// occur in the path. This also covers route values, because they are recorded in the query
-    /// string.
+    /// Masks the values of sensitive fields in a recorded query string. The same values are also
+    /// masked in the path. Route values are covered too, because the recorded query string includes
+    /// them.
     /// </summary>
     public static string Mask(string target, SensitiveFields sensitive)
     {

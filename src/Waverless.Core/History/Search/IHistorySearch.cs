@@ -11,6 +11,6 @@ internal interface IHistorySearch
 
     /// <summary>Adds a record to the search results if it matches.</summary>
     /// <param name="record">Encoded record. Valid only during the call.</param>
-    /// <returns>False if no record written before this one can be part of the results.</returns>
+    /// <returns>False if the search can skip all earlier records.</returns>
     bool Visit(ReadOnlySpan<byte> record);
 }

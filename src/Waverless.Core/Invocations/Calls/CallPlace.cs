@@ -3,9 +3,9 @@ using Waverless.Cluster;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// The place where a call should run: this node (the default), another node, or no node.
+/// Specifies where a call runs: on this node (the default), on another node, or nowhere.
 /// </summary>
-/// <param name="Node">Id of the other node. Null if the call runs on this node or on none.</param>
+/// <param name="Node">Id of the other node. Null if the call is local or cannot run.</param>
 /// <param name="Refusal">Reason why no node can run the call. Null if a node can run it.</param>
 internal readonly record struct CallPlace(NodeId? Node, string? Refusal)
 {

@@ -24,11 +24,11 @@ internal sealed class RemoteCallWaits(ulong bootId)
         return wait;
     }
 
-    /// <summary>Removes a wait that has ended.</summary>
+    /// <summary>Unregisters a wait for a remote call.</summary>
     /// <param name="wait">The wait.</param>
     /// <param name="hasTimedOut">
-    /// Whether the call has timed out. If true, the waiting invocation and its callers keep their
-    /// reference to the wait, so that their error messages can describe it.
+    /// Whether the call timed out. If true, the waiting invocation and its callers keep the wait
+    /// for use in their error messages.
     /// </param>
     public void End(RemoteCallWait wait, bool hasTimedOut)
     {
@@ -41,8 +41,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     }
 
     /// <summary>
-    /// Finds an invocation on this node that indirectly made a call which has arrived from another
-    /// node. Returns the innermost such invocation that is still waiting, or null if there is none.
+    /// Traces a call from another node back to an invocation on this node. Returns the nearest
+    /// local invocation in the call chain that is still waiting, or null if there is none.
     /// </summary>
     public Invocation? FindBehind(in Caller caller)
     {

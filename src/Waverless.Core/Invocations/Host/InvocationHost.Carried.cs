@@ -7,9 +7,9 @@ namespace Waverless.Invocations;
 internal sealed partial class InvocationHost
 {
     /// <summary>
-    /// Value of the key that triggered the function. Null unless the node that owns the key sent the
-    /// value with the event. An unread value is discarded when the function accesses other keys,
-    /// takes a lock or calls a function, because the value may then be out of date.
+    /// Value of the triggering key. Null unless the key's owner sent the value with the event.
+    /// Accessing another key, taking a lock or calling a function discards the value, because it
+    /// may be stale by then.
     /// </summary>
     private CarriedValue? Carried => _call.Claim?.Value;
 
@@ -17,9 +17,9 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.Got(Call.Address.App, began, read.Length);
 
-        // The traffic statistics estimate what it would cost to run the function on another node.
-        // Such a node receives the triggering key's value with the event if the value is small.
-        // Reading that value then needs no round trip.
+        // A small value of the triggering key is sent with the event. The traffic statistics
+        // therefore count no round trip for this read when they estimate the cost of running on
+        // another node.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.Read(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.Read(key.Span, read.Number);

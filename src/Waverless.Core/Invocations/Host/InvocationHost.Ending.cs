@@ -153,9 +153,9 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns the outcome of this run after another run has completed the same event first. This run's
-    /// writes are not committed. A single event counts as completed. A batch fails and its events are
-    /// retried separately, because it is unknown which of them the other run completed.
+    /// Returns the outcome of a run whose event was already completed by another run. The writes
+    /// are not committed. A single event counts as completed. A batch fails, because the other run
+    /// may have completed only some of the events. They are then retried one by one.
     /// </summary>
     private FunctionOutcome EndedBefore() =>
         Call.Window is null || _call.Claim is not null

@@ -18,9 +18,9 @@ internal sealed class WindowSavepoint(EventWindow window)
     private int _event = EventWindow.Common;
 
     /// <summary>
-    /// Called before the function adds writes. Sets the savepoint if these are the first writes for
-    /// the current event. Returns false if that event has failed, in which case the writes must be
-    /// ignored.
+    /// Sets the savepoint before the first write for the current event. Call this method before
+    /// adding writes. Returns false if the event has failed. The caller must then ignore the
+    /// writes.
     /// </summary>
     public bool Begin(Commit commit, int messages)
     {

@@ -6,10 +6,9 @@ using Waverless.Kv;
 namespace Waverless.Invocations.Idempotency;
 
 /// <summary>
-/// Runs calls with idempotency keys. Only the first call with a key runs the function. Concurrent
-/// calls with the same key wait for the first call, and all later calls receive its response. The
-/// idempotency record is part of the call's own commit, so a call that failed without a commit
-/// leaves no record, even after a crash.
+/// Runs calls that have an idempotency key. Only the first call with a key runs the function.
+/// Duplicate calls wait for the first call and receive its response. The idempotency record is
+/// committed with the function's writes, so a call that does not commit leaves no record.
 /// </summary>
 internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 {

@@ -38,8 +38,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
 
     /// <summary>Checks whether a batch can be added to the buffered writes.</summary>
     /// <exception cref="InvocationRefusedException">
-    /// A key belongs to another partition, or a size limit is exceeded. The final commit would
-    /// fail.
+    /// The batch has a key in another partition or exceeds a size limit.
     /// </exception>
     public void Check(Commit batch, CommitPipeline commits)
     {

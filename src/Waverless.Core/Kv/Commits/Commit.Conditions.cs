@@ -80,10 +80,9 @@ public sealed partial class Commit
     /// </summary>
     /// <param name="allowed">Maximum number of timers and of delayed messages.</param>
     /// <param name="isReserve">
-    /// Whether the limit includes the extra capacity that is reserved for triggered functions. If
-    /// true, a commit that exceeds the limit is rejected with
-    /// <see cref="CommitRejection.StorageFull"/>. If false, it is rejected with
-    /// <see cref="CommitRejection.Overloaded"/>.
+    /// Whether the limit includes the capacity reserved for triggered functions. Determines the
+    /// rejection: <see cref="CommitRejection.StorageFull"/> if true,
+    /// <see cref="CommitRejection.Overloaded"/> if false.
     /// </param>
     internal void DeferredMax(DeferredCounts allowed, bool isReserve)
     {

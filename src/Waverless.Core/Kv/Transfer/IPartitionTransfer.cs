@@ -28,13 +28,12 @@ internal interface IPartitionTransfer
     IPartitionExport Export(PartitionId p);
 
     /// <summary>
-    /// Starts to write a partition that is received from another node. An import that is not
-    /// completed is lost after a crash.
+    /// Starts importing a partition from another node. A crash discards an incomplete import.
     /// </summary>
-    /// <param name="p">The partition. The engine must not have it.</param>
+    /// <param name="p">The partition. It must not exist in this engine.</param>
     /// <param name="incarnation">The incarnation of the partition's revisions.</param>
     /// <exception cref="StorageException">
-    /// The engine has the partition, or the disk has failed.
+    /// The partition already exists, or the disk has failed.
     /// </exception>
     IPartitionImport Import(PartitionId p, uint incarnation);
 

@@ -6,9 +6,9 @@ namespace Waverless.Workflows;
 
 /// <summary>A stored part of a workflow's history. Items can be appended.</summary>
 /// <remarks>
-/// Format: version (1 byte), flags (1 byte), then entries that begin with their kind (1 byte). Kind 0 is the
-/// id of the event during which the following items were added. All other kinds are items. Strings and data
-/// are length-prefixed. All numbers are LEB128.
+/// Format: version (1 byte), flags (1 byte), entries. Each entry begins with its kind (1 byte). An
+/// entry of kind 0 holds the id of the event that produced the following items. Every other entry
+/// is an item. Strings and data are length-prefixed. Numbers are LEB128.
 /// </remarks>
 internal sealed class HistoryRecord
 {
@@ -54,10 +54,10 @@ internal sealed class HistoryRecord
         _bytes.Write(item.Data.Span);
     }
 
-    /// <summary>Decodes a record. Null if the bytes are malformed.</summary>
-    /// <param name="stored">The bytes. The data of the items refers to them.</param>
+    /// <summary>Decodes a record. Returns null if the bytes are malformed.</summary>
+    /// <param name="stored">The encoded record. The items reference this memory.</param>
     /// <param name="items">Receives the items.</param>
-    /// <param name="causes">Receives the ids of the events whose processing added the items.</param>
+    /// <param name="causes">Receives the ids of the events that produced the items.</param>
     public static HistoryRecord? Decode(
         ReadOnlyMemory<byte> stored,
         List<HistoryItem> items,

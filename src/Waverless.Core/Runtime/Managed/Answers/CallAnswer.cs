@@ -84,9 +84,9 @@ internal static class CallAnswer
 
     private static string To(FunctionAddress? caller) => caller is { } by ? $" to '{by}'" : "";
 
-    // Overload and timeouts are temporary, so their status is passed on and the caller can retry.
-    // Other failures become a failure of the calling function. Otherwise, a status such as
-    // "function not found" would seem to refer to the calling function.
+    // Pass on temporary failures, such as overload and timeouts, so that the request can be
+    // retried. Report all others as Failed: a status such as "function not found" would appear to
+    // describe the calling function.
     private static InvocationStatus StatusOfCaller(InvocationStatus callee) =>
         callee
             is InvocationStatus.QueueFull

@@ -12,11 +12,12 @@ namespace Waverless.Runtime.Managed;
 internal static class KeyPartArgument
 {
     /// <summary>
-    /// Binds a parameter. Returns null if no placeholder has the name of the parameter.
+    /// Binds a parameter to the key placeholder of the same name. Returns null if there is no such
+    /// placeholder.
     /// </summary>
     /// <exception cref="SignatureException">
-    /// The parameter has the name of a placeholder, but its type cannot be parsed from a string, or it is
-    /// required although only some of the key patterns contain the placeholder.
+    /// The parameter's type cannot be parsed from a string, or the parameter is required but some
+    /// key patterns lack the placeholder.
     /// </exception>
     public static ParameterBinder? TryBind(
         FunctionParameter parameter,

@@ -16,13 +16,13 @@ internal static class QueryArgument
         parameter.Declaration.Name is not null
         && (TypeOf(parameter) is { IsEnum: true } || IsParsable(TypeOf(parameter)));
 
-    /// <summary>Binds a parameter.</summary>
+    /// <summary>Binds a parameter to a named value of the request.</summary>
     /// <param name="parameter">The parameter.</param>
     /// <param name="part">Part of the request that contains the value.</param>
     /// <param name="name">Name of the value.</param>
     /// <param name="payload">
-    /// Reads the parameter from the payload if the request does not contain the value. Null if the
-    /// payload belongs to another parameter or there are several simple parameters.
+    /// Fallback that reads the value from the payload. Null if another parameter receives the
+    /// payload, or if the function has several simple parameters.
     /// </param>
     public static ParameterBinder Bind(
         FunctionParameter parameter,
