@@ -34,14 +34,14 @@ internal static class HealthRoutes
             .AllowAnonymous();
 
     /// <summary>
-    /// Maps <c>/health</c> so that the host's own routes take precedence over it, but the host's
-    /// fallback routes do not.
+    /// Maps <c>/health</c> with a lower priority than the host's routes, but a higher priority than
+    /// the host's fallback routes.
     /// </summary>
     /// <remarks>
-    /// The path is a constrained route parameter, which ranks below the host's literal routes. A high
-    /// <c>Order</c> also ranks it below the host's routes with parameters. If
-    /// <see cref="WaverlessHttpOptions.OwnsRoot"/> is set, <c>Order</c> is 0 instead, so that the
-    /// route <c>/{app}</c> does not handle <c>/health</c>.
+    /// A constrained route parameter lets the host's literal routes take precedence. A high
+    /// <c>Order</c> does the same for routes with parameters. If
+    /// <see cref="WaverlessHttpOptions.OwnsRoot"/> is set, <c>Order</c> is 0, so that <c>/{app}</c>
+    /// does not handle <c>/health</c>.
     /// </remarks>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

@@ -241,9 +241,9 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     }
 
     /// <summary>
-    /// Skips the revision numbers of commits that an operating system crash may have lost, which is
-    /// possible without <see cref="StorageDurability.Disk"/>. Other nodes and clients may have
-    /// stored these revisions, so they must not be issued again.
+    /// Skips revision numbers that may belong to lost commits, so that no revision is issued twice.
+    /// Without <see cref="StorageDurability.Disk"/>, an operating system crash can lose commits that
+    /// other nodes and clients have already seen.
     /// </summary>
     private void SkipLostRevisions(
         RocksDatabase database,

@@ -4,8 +4,8 @@ using Waverless.Storage.Recovery;
 namespace Waverless.Storage;
 
 /// <summary>
-/// Repairs a store that does not open because its write-ahead log is damaged. A repaired store
-/// lacks acknowledged commits, so restore a backup instead if you have a recent one.
+/// Repairs a store that cannot be opened because its write-ahead log is damaged. A repair loses
+/// acknowledged commits, so prefer restoring a recent backup.
 /// </summary>
 public static class StoreRepair
 {
@@ -45,11 +45,13 @@ public static class StoreRepair
     }
 
     /// <summary>
-    /// Prepares a store for use after its folder was replaced with an old copy. As after a restore
-    /// from a backup, the store gets a new incarnation, its new revisions are higher than all earlier
-    /// ones, and triggers are paused. Without this call, the store would reuse revision numbers that
-    /// other nodes and clients have already stored.
+    /// Prepares a store whose folder was replaced with an old copy. Without this call, the store
+    /// would reuse revision numbers that other nodes and clients have already seen.
     /// </summary>
+    /// <remarks>
+    /// The store gets a new incarnation and continues with higher revision numbers. Triggers are
+    /// paused, as they are after a restore.
+    /// </remarks>
     /// <param name="folder">Data folder of the engine. No engine may have it open.</param>
     /// <param name="time">Clock for the new incarnation.</param>
     /// <param name="ct">Cancels the change before it starts.</param>

@@ -130,8 +130,8 @@ internal sealed class IdleWait(TestSession session, Node node)
     }
 
     /// <summary>
-    /// Returns whether the node is idle. Yields to the thread pool first, so that application code that
-    /// a timer has resumed can start. The node does not track such code.
+    /// Returns whether the node is idle. The node does not track application code that timers resume,
+    /// so this method first yields to let that code start.
     /// </summary>
     private async Task<bool> IsIdleAsync()
     {

@@ -3,15 +3,13 @@ using System.IO.Compression;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Decompresses a request body. Invalid and truncated bodies cause an <see cref="IOException"/>,
-/// like all other errors while reading a body.
+/// Decompresses a request body. Throws <see cref="IOException"/> if the body is invalid or truncated.
 /// </summary>
 /// <remarks>
-/// The decompressors of .NET treat the end of their input as the end of the data, even in the middle of
-/// a block. A complete Brotli or zlib stream marks its own end, so the decompressor asks for more bytes
-/// only if the body is truncated. A gzip body may consist of several members, so the decompressor
-/// always asks for more. This class therefore appends a member with known content to a gzip body. That
-/// member is decompressed correctly only if the body was complete.
+/// The .NET decompressors do not report truncated input, so this class detects it. A Brotli or zlib
+/// body is truncated if the decompressor reads past the end of the body. A gzip decompressor always
+/// reads past the end, so this class appends a known gzip member. The body is complete only if that
+/// member decompresses correctly.
 /// </remarks>
 internal sealed class DecompressedStream : ReadStream
 {

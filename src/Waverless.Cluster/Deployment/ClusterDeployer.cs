@@ -114,8 +114,8 @@ internal sealed class ClusterDeployer(
     }
 
     /// <summary>
-    /// Returns whether this node is still starting the new app version. If so, the deployment keeps
-    /// waiting, because the app's runtime enforces its own timeout for the start.
+    /// Returns whether this node is still starting the new app version. The deployment does not time
+    /// out during the start, because the app's runtime has its own startup timeout.
     /// </summary>
     private bool IsStarting(
         string app,
@@ -162,8 +162,8 @@ internal sealed class ClusterDeployer(
     }
 
     /// <summary>
-    /// Deletes an uploaded package unless it belongs to a stored version of an app. A package whose version
-    /// is still being prepared is left for a later cleanup.
+    /// Deletes an uploaded package if no stored app version uses it. Skips packages that are still
+    /// being deployed.
     /// </summary>
     private async Task SettleAsync(Upload upload, List<AppRecord> records, CancellationToken ct)
     {

@@ -20,13 +20,13 @@ internal interface IClusterRegistry
     Task<RegistryView> RenewAsync(bool isReady, CancellationToken ct);
 
     /// <summary>
-    /// Changes the owners of shards. A shard whose epoch has changed in the meantime keeps its
-    /// owner.
+    /// Assigns shards to new owners. Skips any shard whose owner has changed since the new owner was
+    /// chosen.
     /// </summary>
     /// <param name="changes">The new owners.</param>
     /// <param name="lost">
-    /// A node that is removed in the same transaction. Nothing changes if its registration was
-    /// renewed. Null if no node is removed.
+    /// Node to remove in the same transaction, or null. If that node has renewed its registration,
+    /// the call has no effect.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="Kv.StorageException">The database cannot be reached.</exception>

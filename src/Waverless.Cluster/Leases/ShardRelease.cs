@@ -35,8 +35,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     public bool IsReleasing(int shard) => Volatile.Read(ref _isReleasing[shard]);
 
     /// <summary>
-    /// Completes the release of each shard for which the cluster registry shows a new owner. Until
-    /// its release is complete, this node does not load a shard again.
+    /// Marks shards as released once the cluster registry shows their new owner. This node does not
+    /// reload a shard while the shard is being released.
     /// </summary>
     public void Settle(RegistryView view)
     {
@@ -142,9 +142,9 @@ internal sealed class ShardRelease(LeaseParts parts)
             parts.Owners.Close(shard);
         }
 
-        // Remove the shards' events and deadlines from memory, then fence the shards so that they
-        // reject commits. The metadata shard cannot be fenced. This node's commits to that shard fail
-        // as soon as the database records the new owner.
+        // Unload the events and deadlines, then fence the shards so that they reject commits. The
+        // metadata shard cannot be fenced, but it rejects commits once the database records its new
+        // owner.
         Drop(partitions);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {
@@ -166,9 +166,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>
-    /// Returns whether a shard can be given to another node now. If this node is leaving, the result
-    /// is always true. Otherwise, the shard must be loaded first, because the locks on its keys
-    /// cannot be revoked before that.
+    /// Returns whether a shard can be moved to another node now. The shard must be loaded, so that
+    /// its locks can be revoked. A leaving node may move any shard.
     /// </summary>
     private bool MayRelease(int shard) => IsLeaving || !parts.Owners.IsClosed(shard);
 

@@ -7,13 +7,12 @@ using Waverless.Locks;
 namespace Waverless.Cluster.Locking;
 
 /// <summary>
-/// Detects deadlocks between functions on different nodes. Each node with a waiting function requests
-/// the lock waits of all nodes. All nodes then choose the same wait as the deadlock victim.
+/// Detects deadlocks between functions on different nodes. While a function is waiting for a lock,
+/// its node collects the lock waits of all nodes. Every node chooses the same deadlock victim.
 /// </summary>
 /// <remarks>
-/// The nodes reply at different times. A deadlock is therefore reported only if two consecutive
-/// checks find all of its waits. A function that is still waiting cannot have released a lock between
-/// the checks.
+/// Nodes reply at different times, so a single check can find a false deadlock. A deadlock is
+/// reported only if the same waits appear in two consecutive checks.
 /// </remarks>
 internal sealed class ClusterDeadlocks(
     PeerClient peers,

@@ -4,11 +4,13 @@ using Waverless.Binary;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Computes -ln(u) in fixed point. A 64-bit input x is mapped to u = ((x >> 11) + 1) / 2^53, which is
-/// in (0, 1]. The error is less than 2^-41. Only integers are used, so that every platform gets the
-/// same bits; <c>Math.Log</c> can differ in the last bit. Like the results of
-/// <see cref="FrozenHash"/>, the results must never change.
+/// Computes -ln(u) in fixed point, with an error below 2^-41. The 64-bit input x represents u = ((x
+/// >> 11) + 1) / 2^53.
 /// </summary>
+/// <remarks>
+/// The results must be identical on every platform and must never change. This class therefore uses
+/// integer arithmetic instead of <c>Math.Log</c>.
+/// </remarks>
 internal static class FixedLog
 {
     /// <summary>Number of fraction bits of a result. Results are in units of 2^-56.</summary>
@@ -44,9 +46,8 @@ internal static class FixedLog
     }
 
     /// <summary>
-    /// Returns a lower bound of -ln(u) that is faster to compute than <see cref="NegativeLog"/>. The
-    /// bound is slightly below 1 - u, which never exceeds -ln(u). The bound is accurate only when
-    /// -ln(u) is small, which is the only case in which accuracy matters.
+    /// Returns a fast lower bound for <see cref="NegativeLog"/>, based on 1 - u ≤ -ln(u). The bound
+    /// is tight only for small results. Callers do not need accuracy for large results.
     /// </summary>
     public static long NegativeLogAtLeast(ulong x)
     {

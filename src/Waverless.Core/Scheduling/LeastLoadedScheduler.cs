@@ -3,11 +3,13 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Selects the less loaded of two random nodes. This distributes the load almost as evenly as a
-/// comparison of all nodes, but does not send all invocations to the one node that was idle in an
-/// old report (Mitzenmacher, "The power of two choices in randomized load balancing", 2001; "How
-/// useful is old information?", 2000).
+/// Selects the less loaded of two random nodes. Always selecting the least loaded node would overload
+/// that node when load reports are outdated.
 /// </summary>
+/// <remarks>
+/// See Mitzenmacher, "The power of two choices in randomized load balancing" (2001) and "How useful
+/// is old information?" (2000).
+/// </remarks>
 internal sealed class LeastLoadedScheduler(SeededSequence random) : IScheduler
 {
     public string Name => SchedulerNames.LeastLoaded;

@@ -46,9 +46,8 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // The key was read before. Keep the earlier state, unless that state says only that the
-            // key exists. The new state may be more precise, because it can include the key's
-            // revision.
+            // The key was read before. Replace the earlier state only if it records just that the key
+            // exists, because the new state may also include the revision.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

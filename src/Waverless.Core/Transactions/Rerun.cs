@@ -53,8 +53,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             }
             else
             {
-                // This invocation already prevents other atomic functions from committing, so the
-                // conflict came from another kind of writer. Give that writer time to finish.
+                // Other atomic functions cannot commit while this invocation blocks them, so a
+                // different kind of writer caused the conflict. Give that writer time to finish.
                 await Task.Delay(Pause(), runner.Pauses, bound.Token);
             }
         }

@@ -12,8 +12,8 @@ internal sealed record Argument(string Type, string Value, bool IsAwaited = fals
     public const string Payload = "Payload";
 
     /// <summary>
-    /// Specifies how a generated client sends the value: <see cref="Payload"/>, or the start of the C# call
-    /// that adds the value as a header or query parameter. Null if clients do not send the value.
+    /// How a generated client sends the value. Either <see cref="Payload"/> or a C# fragment that
+    /// adds a header or query parameter. Null if clients do not send the value.
     /// </summary>
     public string? Source { get; init; }
 

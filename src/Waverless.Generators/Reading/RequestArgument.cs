@@ -98,9 +98,9 @@ internal sealed class RequestArgument
     }
 
     /// <summary>
-    /// Returns the start of the C# call that adds a parameter to a generated client's request, for
-    /// example <c>Header("name"</c>. Route values are sent as query parameters, because a function
-    /// that is called without a route reads them from the query string.
+    /// Returns the C# fragment that adds a parameter to a client's request, such as
+    /// <c>Header("name"</c>. Generated clients do not use routes, so they send route values as query
+    /// parameters.
     /// </summary>
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";

@@ -122,9 +122,9 @@ internal static class UnrecordedEffects
     }
 
     /// <summary>
-    /// Returns whether workflow code may await the tasks of an object. This is allowed if the object
-    /// received the workflow context when it was created. It is also allowed for a few in-memory
-    /// types, such as <c>MemoryStream</c>, whose tasks complete on the workflow's thread.
+    /// Returns whether workflow code may await an object's tasks. True for objects created with the
+    /// workflow context, and for a few in-memory types such as <c>MemoryStream</c>, whose tasks
+    /// complete on the workflow's thread.
     /// </summary>
     private static bool BelongsToWorkflow(IOperation value, WorkflowCode code)
     {

@@ -12,8 +12,8 @@ internal enum ApplyOutcome
     Answered,
 
     /// <summary>
-    /// Checking the commit requires the records of earlier commits in its group, which are not
-    /// written yet. The caller must write the earlier commits and then apply this commit again.
+    /// The commit depends on earlier commits in its group that are not written yet. The caller must
+    /// write those commits and then apply this commit again.
     /// </summary>
     WriteGroupFirst,
 }

@@ -5,11 +5,13 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Stores the latest command ids of each client, so that a repeated commit returns the earlier
-/// result and is not applied again. Stores at most <see cref="SlotsPerClient"/> ids per client. If
-/// there are more than <see cref="ClientsMax"/> clients, the client that has not committed for the
-/// longest time is removed. Not thread-safe.
+/// Stores recent command ids, so that a retried commit returns its original result instead of being
+/// applied twice. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// Keeps up to <see cref="SlotsPerClient"/> ids for each of <see cref="ClientsMax"/> clients. The
+/// least recently active client is evicted first.
+/// </remarks>
 internal sealed class CommandWindow
 {
     /// <summary>Number of recent command ids stored per client.</summary>
@@ -42,8 +44,8 @@ internal sealed class CommandWindow
     }
 
     /// <summary>
-    /// Returns the revision at which a command was applied, 0 if the command is new, or null if
-    /// newer commands have replaced its entry and the answer is unknown.
+    /// Returns the revision at which a command was applied. Returns 0 if the command is new, and null
+    /// if the command is too old to be tracked.
     /// </summary>
     public ulong? Find(CommandId id)
     {

@@ -4,12 +4,13 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Records which functions have ever had events in a partition, with one entry per function and event
-/// state. For the ready state, there is one entry per priority, with a cursor that points to the
-/// first ready event. Positions within a priority only increase, so a cursor never moves back. The
-/// entries are also stored on disk. After a restart, they let the engine find pending events without
-/// scanning the tombstones of completed events. Not thread-safe.
+/// Records which functions have ever had events in a partition. After a restart, the engine uses the
+/// stored entries to find pending events without scanning tombstones. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// There is one entry per function and event state. Ready events have one entry per priority, with a
+/// cursor at the first ready event. A cursor only moves forward.
+/// </remarks>
 internal sealed class FunctionRegistry
 {
     /// <summary>Length in bytes of the part before the function's name in an entry's key.</summary>

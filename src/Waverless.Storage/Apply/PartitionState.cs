@@ -42,9 +42,8 @@ internal sealed class PartitionState
     public DeferredCounts Deferred { get; set; }
 
     /// <summary>
-    /// Cache of value headers, which saves reads during commits. The cache must match the store. Null
-    /// if the partition uses a shared log, because commits are then applied before earlier ones are
-    /// stored, and the cache would be ahead of the store.
+    /// Cache of value headers that avoids reads during commits. Null if the partition uses a shared
+    /// log, because the cache would then contain changes that are not stored yet.
     /// </summary>
     public KnownValues? Known { get; set; }
 

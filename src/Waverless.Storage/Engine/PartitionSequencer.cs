@@ -3,13 +3,12 @@ using Waverless.Storage.Logs;
 
 namespace Waverless.Storage.Engine;
 
-/// <summary>
-/// Runs the commits of one partition one after another. If the partition is idle, a commit runs
-/// synchronously on the caller's thread. Otherwise, the commit is queued, and one thread writes the
-/// queued commits as a group. Commits to a shared log are always queued. Commits that must be synced
-/// to disk are also queued, unless the caller may block (a WebAssembly guest or a workflow).
-/// Thread-safe.
-/// </summary>
+/// <summary>Runs the commits of one partition in order. Thread-safe.</summary>
+/// <remarks>
+/// If the partition is idle, a commit runs on the caller's thread. Otherwise, the commit is queued
+/// and written as part of a group. Commits to a shared log are always queued. Commits that need an
+/// fsync are queued unless the caller may block (a WebAssembly guest or a workflow).
+/// </remarks>
 internal sealed class PartitionSequencer(Partition partition, EngineContext context)
     : IThreadPoolWorkItem
 {

@@ -75,8 +75,8 @@ internal sealed class LoggedPartitions(
     }
 
     /// <summary>
-    /// Skips revision numbers in a partition for which the database has lost commits. New revisions
-    /// are then higher than all revisions that this node has seen, so none is issued twice.
+    /// Skips revision numbers after the database has lost commits of a partition. This prevents the
+    /// reuse of revisions that this node has already seen.
     /// </summary>
     private async Task<LogHead> JumpAsync(
         LogHead head,

@@ -40,8 +40,8 @@ internal sealed class PartitionLog
     public bool KeepsScheduler => _source.KeepsScheduler;
 
     /// <summary>
-    /// Outcome to report for a group of commits that made no changes. It is success, unless the local
-    /// copy of the partition may be outdated. In that case, the commits are rejected.
+    /// Outcome for a group of commits that changed nothing. The commits are rejected if the local
+    /// copy of the partition may be outdated. Otherwise, they succeed.
     /// </summary>
     public WriteOutcome ReadOutcome => _source.MayRead() ? WriteOutcome.Written : Unavailable();
 

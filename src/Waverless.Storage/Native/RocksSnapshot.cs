@@ -1,9 +1,8 @@
 namespace Waverless.Storage.Native;
 
 /// <summary>
-/// A snapshot of a database with its native read options. Holds a reference to the database, which
-/// is therefore closed only after the snapshot. Reads are thread-safe, but all of them must have
-/// ended before the snapshot is disposed.
+/// A database snapshot and its native read options. The database stays open until the snapshot is
+/// disposed. Reads are thread-safe, but must finish before the snapshot is disposed.
 /// </summary>
 internal sealed class RocksSnapshot : IDisposable
 {

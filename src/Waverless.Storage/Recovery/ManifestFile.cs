@@ -4,9 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// The number and minimum length of RocksDB's manifest, which lists the table files. These values are
-/// used to detect a truncated manifest. RocksDB would read a truncated manifest as an older state of
-/// the store, and delete all files that are not part of that state.
+/// The number and minimum length of RocksDB's manifest, used to detect truncation. RocksDB would
+/// treat a truncated manifest as an older state of the store and delete newer table files.
 /// </summary>
 /// <param name="Number">Number in the name of the manifest. 0 if it is unknown.</param>
 /// <param name="Length">Number of bytes that were synced to disk.</param>

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Logs refused requests, up to a limit per minute. A client that sends thousands of them can
-/// neither fill the disk nor push other entries out of the log. Thread-safe.
+/// Logs a limited number of refused requests per minute, so that a client cannot flood the log.
+/// Thread-safe.
 /// </summary>
 internal sealed class RefusalLog(ILogger logger, TimeProvider time)
 {

@@ -2,12 +2,10 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Membership;
 
-/// <summary>
-/// A message of the membership protocol. Properties that a kind of message does not use are empty.
-/// </summary>
+/// <summary>A message of the membership protocol. Unused properties are empty.</summary>
 /// <param name="From">
-/// The sender's record. It is part of every message, so that every sender is known and every
-/// message can refute a suspicion.
+/// The sender's member record. Every message includes this record, so any message can introduce the
+/// sender or show that a suspected sender is alive.
 /// </param>
 internal sealed record MembershipMessage(MemberRecord From)
 {

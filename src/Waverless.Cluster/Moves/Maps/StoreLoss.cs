@@ -18,9 +18,8 @@ internal sealed record StoreLoss(string Code, string Text)
         + " lost permanently, run 'waverless repair --anew' with the data folder first.";
 
     /// <summary>
-    /// Whether the host may accept the data loss. False if the store would assign revision numbers
-    /// that the node has used before. Other nodes would then ignore this node's messages as
-    /// duplicates.
+    /// Whether the node can be configured to start despite the data loss. False if the store would
+    /// reuse revision numbers, because other nodes would then discard new messages as duplicates.
     /// </summary>
     public bool CanBeAccepted { get; init; } = true;
 

@@ -8,8 +8,8 @@ namespace Waverless.Diagnostics.Runs;
 /// </summary>
 internal sealed class RunTally
 {
-    // The counters are never reset and may wrap around. Each "taken" field holds the value that its
-    // counter had when AddTo was last called with take set to true.
+    // The counters are never reset and may wrap around. Instead of resetting them, AddTo saves their
+    // values in the "taken" fields and later reports the difference.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;

@@ -3,9 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Manages the delayed messages of one function in one partition. The messages stay on disk in the
-/// order of their due times, and only the next due time is in memory. At that time, all due
-/// messages are read and passed to the lane. The number of messages in the lane is limited.
+/// Passes delayed messages to a function's lane (its event queue in one partition) when they are due.
+/// To limit memory use, messages stay on disk until they are due and the lane has room.
 /// </summary>
 internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventParts parts)
     : IDisposable

@@ -1,13 +1,13 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the positions of ready events that were loaded into memory but are not yet deleted from the
-/// store. Each instance tracks the events of one priority.
+/// Tracks the positions of ready events that are loaded into memory and not yet deleted from the
+/// store. There is one instance per priority.
 /// </summary>
 /// <remarks>
-/// The store has no ready events of that priority below the lowest tracked position. Positions are
-/// usually added in ascending order. Those added with <see cref="AddLate"/> are kept in a separate
-/// set. Not thread-safe: callers must hold the lock of the <see cref="FunctionLane"/>.
+/// No ready event of this priority is stored before the lowest tracked position. Use
+/// <see cref="AddLate"/> to add a position out of order. Not thread-safe: callers must hold the lock
+/// of the <see cref="FunctionLane"/>.
 /// </remarks>
 internal sealed class OutstandingPositions
 {

@@ -3,10 +3,9 @@ using Waverless.Concurrency;
 namespace Waverless.Events;
 
 /// <summary>
-/// Provides the extension method <c>On</c>, which lets the same code run on guest threads and on the
-/// scheduler. With a <see cref="ThreadWaiter"/>, the method blocks until a task has completed, so
-/// that the caller continues on the same guest thread. If the waiter is null, the method returns the
-/// task for the caller to await.
+/// Lets the same code wait for a task either synchronously or asynchronously. With a
+/// <see cref="ThreadWaiter"/>, <c>On</c> blocks, so that the caller stays on its thread. With a null
+/// waiter, <c>On</c> returns the task for the caller to await.
 /// </summary>
 internal static class WaiterExtensions
 {

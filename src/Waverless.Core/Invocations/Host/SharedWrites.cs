@@ -11,9 +11,9 @@ internal static class SharedWrites
     private const string Qualifier = "@";
 
     /// <summary>
-    /// Converts a batch that writes another app's shared keys to a commit for that app's partition.
-    /// Returns null on success. Returns a rejection if the keys belong to several partitions, or if
-    /// the batch also contains operations for the calling function's own app.
+    /// Converts writes to another app's shared keys into a commit for that app. Returns null on
+    /// success. Returns a rejection if the keys span several partitions, or if the batch also has
+    /// operations for the function's own app.
     /// </summary>
     /// <param name="commits">The commit pipeline, which determines partitions.</param>
     /// <param name="writer">App of the function.</param>

@@ -3,12 +3,11 @@ using Waverless.Binary;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>
-/// The stored response of a call with an idempotency key. Format version 1 consists of the version
-/// (1 byte), whether the body was too long to store (1 byte), the fingerprint of the payload (32
-/// bytes), the media type with the status and headers (prefixed by its length as LEB128), and the
-/// body.
-/// </summary>
+/// <summary>The stored response of a call with an idempotency key.</summary>
+/// <remarks>
+/// Format version 1 stores these fields in order: version (1 byte), <c>IsCut</c> (1 byte),
+/// <c>Fingerprint</c> (32 bytes), <c>ContentType</c> (with a LEB128 length prefix) and <c>Body</c>.
+/// </remarks>
 /// <param name="Fingerprint">SHA-256 hash of the payload.</param>
 /// <param name="IsCut">Whether the body was too long to store.</param>
 /// <param name="ContentType">

@@ -1,11 +1,13 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Contains the leases of blobs that other nodes are writing in this node's partitions. A lease
-/// protects a blob from garbage collection. Each written chunk renews the lease. Leases are kept only
-/// in memory. When the node starts or takes over a partition, every blob that no key refers to gets a
-/// lease, because another node may be writing it. Thread-safe.
+/// Protects blobs from garbage collection while other nodes are writing them to this node's
+/// partitions. Each chunk that is written renews the blob's lease. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Leases are kept only in memory. After a restart or a partition takeover, every unreferenced blob
+/// therefore gets a new lease.
+/// </remarks>
 internal sealed class BlobLeases : IDisposable
 {
     /// <summary>Minimum duration of a lease after the last chunk was written.</summary>

@@ -17,8 +17,8 @@ public ref struct CommitOperation
     public KeyArea Area { get; internal set; }
 
     /// <summary>
-    /// Key of a condition or mutation, or first key of a range. For an event, the key that the
-    /// event's condition checks, or the key of the event's idempotency record.
+    /// Key of a condition or mutation, or first key of a range. For an event, this is the key of its
+    /// condition or of its idempotency record.
     /// </summary>
     public ReadOnlySpan<byte> Key { get; internal set; }
 
@@ -72,9 +72,9 @@ public ref struct CommitOperation
     public int PeerPartition { get; internal set; }
 
     /// <summary>
-    /// Position of an event. For a new event, only the due time and priority are set. For an event
-    /// received from another partition, the revision and ordinal that the event had there are also
-    /// set. For an operation that completes an event, this is the event's current position.
+    /// Position of an event. A new event has only a due time and a priority. An event from another
+    /// partition also has its original revision and ordinal. An operation that completes an event
+    /// contains the event's current position.
     /// </summary>
     public EventPosition Position { get; internal set; }
 

@@ -9,11 +9,13 @@ using Waverless.Timers;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Processes all commits of functions and host code. Checks the sizes of keys and values, the
-/// partition of the keys, and the app's backlog of events. Then adds events for the functions that
-/// the written keys trigger. The same commit can also delete the records of completed events. The
-/// caller must check the function's permissions first.
+/// Validates all commits from functions and host code, and adds the events that they trigger.
 /// </summary>
+/// <remarks>
+/// The pipeline checks key and value sizes, the partition of the keys, and the app's event backlog.
+/// The caller must check the function's permissions first. The pipeline may also add deletions of
+/// completed events to a commit.
+/// </remarks>
 internal sealed class CommitPipeline(
     IStorageEngine engine,
     AppCatalog catalog,
@@ -68,9 +70,8 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Commits conditions and mutations together with the events that they trigger. The commit also
-    /// deletes the records of events that have completed earlier, unless the commit is likely to fail
-    /// or is already large.
+    /// Commits conditions and mutations together with the events that they trigger. If the commit is
+    /// small and likely to succeed, it also deletes previously completed events.
     /// </summary>
     /// <param name="app">App that the keys belong to.</param>
     /// <param name="home">
@@ -172,8 +173,8 @@ internal sealed class CommitPipeline(
         commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
         var forwarded = ForwardedBlobs.Note(partition, commit, blobs.Owners, blobs.Leases);
 
-        // Do not use a commit with a command id to delete the records of completed events. Such a
-        // commit may be a retry, for which the engine returns the earlier result and writes nothing.
+        // Delete completed events only in commits without a command id. A commit with a command id
+        // may be a retry, and the engine writes nothing for a retry.
         var finished =
             commit.ConditionCount == 0 && !commit.CommandId.IsPresent
                 ? completions.TakeInto(commit, partition)
@@ -251,8 +252,8 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Returns whether a commit can also delete the records of completed events. The commit must not
-    /// have conditions that are likely to fail, and may use at most half of each size limit.
+    /// Returns whether deletions of completed events can be added to a commit. True if the commit is
+    /// likely to succeed and uses at most half of each size limit.
     /// </summary>
     private bool HasRoomToSpare(Commit commit, in CommitOrigin origin) =>
         (commit.ConditionCount == 0 || origin.IsTransaction)
@@ -278,9 +279,9 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Returns the partition in which a batch from host code is committed, which is the partition
-    /// of the batch's keys. A batch that contains only messages is committed in the partition of
-    /// the first message, so that this message does not need the outbox.
+    /// Returns the partition for a batch from host code. A batch with keys uses the partition of its
+    /// keys. A batch with only messages uses the partition of its first message, so that this message
+    /// bypasses the outbox.
     /// </summary>
     public PartitionId HomeOf(
         string app,
@@ -437,11 +438,13 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Returns a failed result if a delayed message goes to another partition that has reached its
-    /// limit of delayed messages. Otherwise, returns null. This check is needed because the store
-    /// checks only the commit's own partition. Concurrent commits can exceed the limit, but the
-    /// receiving partition also enforces a higher, hard limit.
+    /// Returns a rejection if a delayed message targets another partition that already has the
+    /// maximum number of delayed messages. Otherwise, returns null.
     /// </summary>
+    /// <remarks>
+    /// The store checks only the commit's own partition. Concurrent commits can exceed the maximum,
+    /// so the target partition also enforces a higher, hard limit.
+    /// </remarks>
     private CommitResult? RefusalOfDelayed(
         CatalogSnapshot snapshot,
         string app,

@@ -9,9 +9,8 @@ internal interface IStoreTimes
     long NewestMs(PartitionId partition);
 
     /// <summary>
-    /// Finds the latest consecutive commits whose store times are later than the given time.
-    /// Returns null if there are none. The method searches the change log backwards, so it is too
-    /// slow for frequent calls.
+    /// Finds the most recent sequence of commits with store times after <paramref name="momentMs"/>.
+    /// Returns null if there is none. This method scans the change log, so avoid calling it often.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     AheadTimes? FindAhead(PartitionId partition, long momentMs);

@@ -28,9 +28,8 @@ internal interface ISharedLog
     Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct);
 
     /// <summary>
-    /// Appends the records of a group of commits as one log entry. Completes when the outcome is
-    /// known, or when the outcome could not be determined in time. The wait is never cancelled,
-    /// because the entry may already be stored.
+    /// Appends a group of commits as one log entry. Completes when the outcome is known or the wait
+    /// times out. The call cannot be cancelled, because the entry may already be stored.
     /// </summary>
     /// <param name="head">Head that was returned when the log was opened.</param>
     /// <param name="before">Revision of the previous entry.</param>

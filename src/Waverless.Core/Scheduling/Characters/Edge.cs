@@ -1,8 +1,7 @@
 namespace Waverless.Scheduling.Characters;
 
 /// <summary>
-/// Records how often a function triggers another function, and how long after the start of the first
-/// function the trigger occurs.
+/// Records how often and how soon after its start a function triggers another function.
 /// </summary>
 /// <param name="target">The hash of the triggered function.</param>
 /// <param name="app">The hash of the app of the triggered function.</param>

@@ -5,9 +5,8 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Corrects the times that a partition stored while the node's clock was ahead of the real time: the
-/// next occurrences of timers, and the due times of delayed messages. The correction can be
-/// interrupted and repeated.
+/// Corrects the due times of a partition's timers and delayed messages after the node's clock was
+/// ahead of the real time. An interrupted correction can safely be repeated.
 /// </summary>
 internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition, ClockNote note)
 {
@@ -20,8 +19,8 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
     private const long SoonMs = 1_000;
 
     /// <summary>
-    /// Latest time until which a timer is paused, in Unix milliseconds. A timer is paused if its
-    /// upcoming occurrences already fired while the clock was ahead. 0 if no timer is paused.
+    /// Time at which the last paused timer resumes, in Unix milliseconds. 0 if no timer is paused.
+    /// Timers are paused so that they do not repeat occurrences that fired while the clock was ahead.
     /// </summary>
     public long WaitUntilMs { get; private set; }
 
@@ -72,9 +71,8 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
     }
 
     /// <summary>
-    /// Returns the corrected state of an interval timer, or null if the timer needs no correction.
-    /// The next occurrence is shifted by one millisecond if it would otherwise repeat a time for
-    /// which the timer has already fired.
+    /// Returns the corrected state of an interval timer, or null if no correction is needed. If the
+    /// timer has already fired for the corrected time, the next occurrence is delayed by 1 ms.
     /// </summary>
     private TimerRecord? CorrectInterval(TimerRecord timer, long intervalMs)
     {

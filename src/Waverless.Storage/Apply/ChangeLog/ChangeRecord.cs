@@ -6,12 +6,14 @@ using Waverless.Kv;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Builds the change log record of one commit: the store time (8 bytes), then the changes in order.
-/// Each change consists of a kind, a length-prefixed key and the value. Values longer than
-/// <see cref="ValueBytesMax"/> bytes are omitted. The writer, if known, is encoded like a key. Every
-/// commit adds a record, even without changes, because the newest revision is recovered from the last
-/// record. Not thread-safe.
+/// Builds the change log record of one commit. Even an empty commit has a record, because recovery
+/// reads the latest revision from the last record. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// A record contains the store time (8 bytes), followed by the changes. Each change has a kind, a
+/// length-prefixed key and a value. Values longer than <see cref="ValueBytesMax"/> bytes are omitted.
+/// The writer's name, if known, is encoded like a key.
+/// </remarks>
 internal sealed class ChangeRecord
 {
     /// <summary>
