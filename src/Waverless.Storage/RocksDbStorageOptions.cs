@@ -38,12 +38,13 @@ public sealed record RocksDbStorageOptions
     public long LogBytesMax { get; init; } = 256L * 1024 * 1024;
 
     /// <summary>
-    /// Free disk space in bytes below which writes are rejected as <c>StorageFull</c>. The reserve
-    /// ensures that accepted writes can still be moved to table files, and that writes succeed
-    /// again as soon as there is free space. With 0, writes are accepted until the disk is full.
-    /// The engine then needs up to 5 seconds to recover after space is freed, and a write may block
-    /// until there is space.
+    /// Free disk space in bytes below which writes are rejected with <c>StorageFull</c>.
     /// </summary>
+    /// <remarks>
+    /// The reserve leaves room to flush accepted writes, and lets writes resume as soon as space is
+    /// freed. If the value is 0, writes are accepted until the disk is full. A write may then block
+    /// until space is freed, and recovery takes up to 5 seconds.
+    /// </remarks>
     /// <value>
     /// Default: null, which means twice <see cref="WriteBufferBytes"/>, but at most 1/8 of the
     /// disk.

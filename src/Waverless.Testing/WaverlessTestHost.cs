@@ -47,8 +47,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     public InvocationLog Invocations => _session.Recorder.Completed;
 
     /// <summary>
-    /// Invocations that failed and therefore had no effect in the store. If an event started the
-    /// invocation, the event is retried when the clock reaches its retry time.
+    /// Failed invocations, which had no effect on the store. Failed events are retried when the clock
+    /// reaches their retry time.
     /// </summary>
     public InvocationLog FailedInvocations => _session.Recorder.Failed;
 

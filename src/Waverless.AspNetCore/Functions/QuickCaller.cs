@@ -5,10 +5,12 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Provides a reusable cancellation token for HTTP calls. This avoids the allocation that the web
-/// server's token costs for each request. After <see cref="Follow"/> has been called, the token is
-/// cancelled when the client disconnects, or when a stopping host no longer waits for running calls.
+/// Provides a reusable cancellation token for HTTP calls, to avoid an allocation per request.
 /// </summary>
+/// <remarks>
+/// After <see cref="Follow"/> is called, the token is cancelled when the client disconnects or the
+/// host's drain period ends.
+/// </remarks>
 [SuppressMessage(
     "Design",
     "CA1001:Types that own disposable fields should be disposable",

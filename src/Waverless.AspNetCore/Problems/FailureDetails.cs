@@ -16,9 +16,9 @@ internal sealed class FailureDetails
     private readonly bool _areShownToAll;
     private readonly ApiKeys _keys;
 
-    // The management API has a separate throttle for wrong API keys. A request to a function may
-    // contain a token for the host's own authentication, which counts as a wrong key here. With a
-    // shared throttle, such requests would block the caller's IP address in the management API.
+    // Separate from the management API's throttle. A function request may carry a token for the
+    // host's own authentication, and such a token counts as a wrong API key. A shared throttle would
+    // then block the caller from the management API.
     private readonly FailedKeyThrottle _wrong;
     private readonly SignIn _signIn;
 

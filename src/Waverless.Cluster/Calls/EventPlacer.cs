@@ -8,13 +8,18 @@ using Waverless.Kv;
 
 namespace Waverless.Cluster.Calls;
 
-/// <summary>
-/// Selects the node for each event. By default, an event runs on the owner of its partition. It runs
-/// on a remote node if the function's affinity excludes the owner, or if the owner is busy and the
-/// scheduler selects another node. The function's commit on the remote node also completes the event,
-/// unless the event is already completed. If the remote node is lost, another node runs the event. If
-/// the function is still running after its deadline, this node waits for the function to end.
-/// </summary>
+/// <summary>Selects the node on which each event runs.</summary>
+/// <remarks>
+/// <para>
+/// An event normally runs on the owner of its partition. It can run remotely if the owner is busy or
+/// is excluded by the function's affinity.
+/// </para>
+/// <para>
+/// The remote function's commit also completes the event, unless the event is already complete. If
+/// the remote node is lost, another node runs the event. If the function exceeds its deadline, this
+/// node waits for the function to end.
+/// </para>
+/// </remarks>
 internal sealed class EventPlacer(
     NodePicker picker,
     PeerClient peers,
@@ -131,8 +136,8 @@ internal sealed class EventPlacer(
     }
 
     /// <summary>
-    /// Waits for a function that is still running on another node after its deadline. The result
-    /// contains no reply if that node has no record of the run or has been unresponsive for too long.
+    /// Waits for the outcome of a function that has exceeded its deadline on a remote node. The
+    /// result has no reply if the remote node has no record of the run or stops responding.
     /// </summary>
     /// <exception cref="OperationCanceledException">The node was lost or has restarted.</exception>
     private async ValueTask<PeerAnswer<RunReply>> WaitForOutcomeAsync(
@@ -172,8 +177,8 @@ internal sealed class EventPlacer(
     }
 
     /// <summary>
-    /// Selects another node for an event after the previously selected node was lost. If no allowed node
-    /// is left, selects this node, unless the function's affinity restricts where the function runs.
+    /// Selects a replacement for a node that was lost while it ran an event. Falls back to this node
+    /// if no other node is left and the function has no affinity.
     /// </summary>
     private CallPlace Next(DeployedFunction function, PartitionId home, HashSet<NodeId> lost)
     {

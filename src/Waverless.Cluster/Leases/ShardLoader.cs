@@ -35,14 +35,14 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
 
     /// <summary>
-    /// Called when the starting node begins to load the events of its partitions. From then until the
-    /// node is ready, this loader loads no shard except the metadata shard.
+    /// Signals that the starting node has begun to load events. Until the node is ready, only the
+    /// metadata shard can be loaded.
     /// </summary>
     public void Started() => _hasStarted = true;
 
     /// <summary>
-    /// Called after the cluster registry was read. If a shard of this node has changed owners since
-    /// this node loaded it, the node stops serving the shard until it is reloaded.
+    /// Applies a new view of the cluster registry. If a loaded shard has had another owner in the
+    /// meantime, this node stops serving the shard until it is reloaded.
     /// </summary>
     public void Learn(RegistryView view)
     {
@@ -187,9 +187,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // The starting node is already loading events, and may miss the partitions that were just
-            // loaded. Wait until the node is ready, so that the code below loads the events of these
-            // partitions.
+            // The node's startup may have missed the events of these partitions. Wait until the node
+            // is ready, then load the events below.
             await parts.Ready;
         }
 

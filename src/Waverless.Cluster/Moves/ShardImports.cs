@@ -36,11 +36,11 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
         }
     }
 
-    /// <summary>
-    /// Discards imports that have stalled. This node first renews its registration in the cluster's
-    /// metadata. A renewal invalidates unfinished moves to this node, so a stalled move cannot
-    /// succeed later.
-    /// </summary>
+    /// <summary>Discards stalled imports.</summary>
+    /// <remarks>
+    /// The method first renews this node's registration in the metadata store. The renewal prevents
+    /// stalled moves from completing later.
+    /// </remarks>
     /// <exception cref="StorageException">
     /// The store has failed, or the metadata is unavailable.
     /// </exception>
@@ -139,10 +139,9 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (parts.PartitionsOf(shards).Count > 0)
             {
-                // An earlier move has left partitions of these shards on this node and could still
-                // succeed. A move fails if its target node renews its registration in the cluster's
-                // metadata. Renew the registration now, so that the earlier move cannot succeed after
-                // its partitions are deleted.
+                // An unfinished earlier move left partitions of these shards on this node. Renewing
+                // this node's registration makes that move fail, so the partitions can be deleted
+                // safely.
                 await parts.Follower.GreetAsync(ct);
                 if (shards.Any(IsOwn))
                 {
@@ -254,8 +253,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
                 parts.Passed(which);
 
-                // The reply contains the revision of this node's registration in the cluster's metadata.
-                // The move fails if that registration is renewed before the move completes.
+                // Reply with the revision of this node's registration in the metadata store. The move
+                // succeeds only if that revision is still current.
                 var reply = new ImportReply { Greeting = parts.Follower.Greeting };
                 return new(PeerCodec.Reply(reply));
             }

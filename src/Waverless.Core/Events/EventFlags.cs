@@ -25,8 +25,8 @@ public enum EventFlags : byte
     Parked = 2,
 
     /// <summary>
-    /// The store must add the value that the key had before the commit, unless the value is too
-    /// long. Only events in a commit have this flag. Stored records never have it.
+    /// Asks the store to add the key's previous value to the event, unless the value is too long.
+    /// This flag is used only in commits and is never stored.
     /// </summary>
     WantsOldValue = 4,
 

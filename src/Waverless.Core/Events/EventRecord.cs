@@ -12,14 +12,20 @@ namespace Waverless.Events;
 /// of the event are stored separately.
 /// </summary>
 /// <remarks>
-/// Binary layout, little-endian, with sizes in bytes: version (1), kind (1), trace flags (1), event
-/// flags (1), attempt (4), depth (4), root node (4), boot id (8), cascade id (8), trace id (16),
-/// span id (8), creation time in Unix milliseconds (8), key revision (8). The key, payload,
-/// ordering key, last error and source app follow, each with its length as a LEB128 prefix. If the
-/// source app is not empty, the source partition, revision and ordinal follow as LEB128 numbers.
-/// Version 2 adds the event flags, which are 0 in version 1, and the error history at the end.
-/// Version 3 adds the trace state after the error history. Each record is written in the lowest
-/// version that supports its content.
+/// <para>
+/// The binary layout is little-endian. The fixed fields are, with sizes in bytes: version (1), kind
+/// (1), trace flags (1), event flags (1), attempt (4), depth (4), root node (4), boot id (8), cascade
+/// id (8), trace id (16), span id (8), creation time in Unix milliseconds (8), key revision (8).
+/// </para>
+/// <para>
+/// The key, payload, ordering key, last error and source app follow, each with a LEB128 length
+/// prefix. If the source app is not empty, the source partition, revision and ordinal follow as
+/// LEB128 numbers.
+/// </para>
+/// <para>
+/// Version 2 uses the event flags (0 in version 1) and appends the error history. Version 3 also
+/// appends the trace state. Each record uses the lowest version that supports its content.
+/// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventRecord
@@ -49,9 +55,8 @@ public sealed record EventRecord
     public long CreatedMs { get; init; }
 
     /// <summary>
-    /// For a key event, the revision number at which the key changed. 0 if the change and this event
-    /// were stored in the same commit. The event's <see cref="EventPosition"/> then contains the
-    /// revision number.
+    /// For a key event, the revision number of the change. 0 if the event was stored in the same
+    /// commit as the change; use the event's <see cref="EventPosition"/> in that case.
     /// </summary>
     public ulong KeyRevision { get; init; }
 

@@ -4,12 +4,14 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Receives committed events in memory, so that their functions start without a disk read. The engine
-/// calls the listener once per commit that contains events or completions, in revision order per
-/// partition. The call takes place after the commit has reached the configured durability and before
-/// <c>CommitAsync</c> returns. An engine with a shared log is an exception: it may call the listener
-/// before the log has confirmed the commit.
+/// Receives committed events in memory, so that their functions start without a disk read.
 /// </summary>
+/// <remarks>
+/// The engine calls the listener once for each commit that contains events or completions. Calls are
+/// in revision order per partition. Each call occurs after the commit reaches the configured
+/// durability and before <c>CommitAsync</c> returns. An engine with a shared log may call the
+/// listener before the log confirms the commit.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommitListener
 {

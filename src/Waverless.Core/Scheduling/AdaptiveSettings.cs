@@ -43,10 +43,12 @@ internal sealed record AdaptiveSettings
     public float HomeUtilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Multiplier for the queue time on this node, applied if this node owns the invocation's
-    /// partition. A queue on the owner has more weight, because it also delays other invocations that
-    /// would be expensive to run elsewhere.
+    /// Multiplier for this node's queue time when this node owns the invocation's partition.
     /// </summary>
+    /// <remarks>
+    /// A queue on the owner costs more, because it also delays invocations that are expensive to run
+    /// elsewhere.
+    /// </remarks>
     public float OwnWaitFactor { get; init; } = 8;
 
     /// <summary>
@@ -62,10 +64,12 @@ internal sealed record AdaptiveSettings
     public float ColdFactor { get; init; } = 4;
 
     /// <summary>
-    /// Controls how strongly the scheduler keeps a stateless app on the same nodes. The scheduler ranks
-    /// the nodes for the app and adds a penalty to the cost of lower-ranked nodes. The average penalty
-    /// is this value multiplied by the app's cold start time.
+    /// Controls how strongly the scheduler keeps a stateless app on the same nodes.
     /// </summary>
+    /// <remarks>
+    /// Each app has a ranking of nodes, and lower-ranked nodes get a cost penalty. The average
+    /// penalty is this value multiplied by the app's cold start time.
+    /// </remarks>
     public float OrderFactor { get; init; } = 0.8f;
 
     /// <summary>

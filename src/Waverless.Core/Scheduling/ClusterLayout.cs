@@ -50,8 +50,8 @@ internal sealed class ClusterLayout
     public float LeastFactor { get; } = 1;
 
     /// <summary>
-    /// Returns the expected run time of an invocation on a node, relative to the cluster's average. A
-    /// node's speed is its weight divided by the number of invocations that it can run at once.
+    /// Returns a node's expected invocation run time, relative to the cluster's average. The result
+    /// is based on the node's weight per invocation slot.
     /// </summary>
     public float RunFactor(int node) => _runFactors[node];
 

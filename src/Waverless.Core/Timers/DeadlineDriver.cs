@@ -4,12 +4,12 @@ using Waverless.Kv;
 
 namespace Waverless.Timers;
 
-/// <summary>
-/// Deletes expired keys and fires timers. The driver receives the deadlines of each commit, wakes
-/// up at the earliest deadline of each partition, and processes all deadlines that have passed.
-/// Only the next wake-up time is in memory. After a restart, the driver reads this time from the
-/// store.
-/// </summary>
+/// <summary>Deletes expired keys and fires timers.</summary>
+/// <remarks>
+/// The driver wakes up at each partition's earliest deadline and processes everything that is due. It
+/// keeps only the next wake-up time in memory. Commits update that time, and a restart reloads it
+/// from the store.
+/// </remarks>
 internal sealed class DeadlineDriver : ICommitListener, IDisposable
 {
     private readonly ConcurrentDictionary<PartitionId, PartitionDeadlines> _partitions = new();
@@ -52,9 +52,8 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
             }
             else if (operation.Tag == CommitTag.PutFor)
             {
-                // For PutFor, DeadlineMs is a duration. The store adds it to a time that is never
-                // earlier than commit.StoreTimeMs, so StoreTimeMs + DeadlineMs is a lower bound for
-                // the actual deadline.
+                // For PutFor, DeadlineMs is a duration. The duration starts no earlier than
+                // commit.StoreTimeMs, so the sum is a lower bound for the deadline.
                 earliest = Math.Min(earliest, Sum(commit.StoreTimeMs, operation.DeadlineMs));
             }
         }

@@ -5,11 +5,13 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>
-/// Fires timers. Each timer has an alarm: a key that expires when the timer is due. A single commit
-/// stores the timers' events, next occurrences and new alarms, and succeeds only if the timers are
-/// unchanged. Each occurrence therefore creates its event exactly once, even after a crash or a
-/// retry.
+/// Fires timers. Each timer has an alarm, which is a key that expires when the timer is due.
 /// </summary>
+/// <remarks>
+/// One commit stores the events, next occurrences and new alarms. The commit succeeds only if the
+/// timers are unchanged. Each occurrence therefore creates exactly one event, even after a crash or a
+/// retry.
+/// </remarks>
 internal sealed class TimerFirings(DeadlineParts parts)
 {
     private const int AttemptsMax = 3;

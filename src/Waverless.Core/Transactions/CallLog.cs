@@ -7,11 +7,12 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Records, in order, the calls that an atomic function makes to other functions. If the same
-/// invocation runs again, it gets the recorded results and does not repeat the calls. If a single
-/// event started the function, the records are also written to the store and survive a restart.
-/// Thread-safe, because calls may run in parallel.
+/// Records the calls that an atomic function makes to other functions. Thread-safe.
 /// </summary>
+/// <remarks>
+/// When the invocation runs again, it receives the recorded results instead of repeating the calls.
+/// The records survive a restart if <see cref="IsDurable"/> is true.
+/// </remarks>
 internal sealed class CallLog(Invocation caller)
 {
     private static ReadOnlySpan<byte> KeyPrefix => "call/"u8;

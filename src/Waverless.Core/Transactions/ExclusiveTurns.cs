@@ -3,11 +3,12 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Manages the exclusive turn of each partition. A run with too many conflicts takes the turn, and
-/// the commits of other atomic functions wait until the run releases the turn. Waiting runs are
-/// served in order. To prevent deadlocks, a run must release its turn before it waits for anything
-/// else (see <see cref="Turn"/>).
+/// Manages each partition's exclusive turn, a lock that a run takes after too many conflicts.
 /// </summary>
+/// <remarks>
+/// While a run holds the turn, the commits of other atomic functions wait in order. To prevent
+/// deadlocks, a run must release the turn before any other wait (see <see cref="Turn"/>).
+/// </remarks>
 internal sealed class ExclusiveTurns
 {
     private readonly Lock _lock = new();
@@ -126,8 +127,8 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Resumes the waiters at the front of a queue, up to the first waiter that requests the exclusive
-    /// turn. That waiter resumes only if it is the first in the queue.
+    /// Resumes waiters from the front of the queue and stops at the first request for the exclusive
+    /// turn. That request is granted only if it is at the head of the queue.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {

@@ -3,11 +3,11 @@ using Waverless.Cluster;
 
 namespace Waverless.Views;
 
-/// <summary>
-/// Merges the lists of several nodes into one sorted list, and adds <c>node</c> to each item. The
-/// <c>next</c> property of the result contains the sort value of the last item, after which the
-/// next page starts.
-/// </summary>
+/// <summary>Merges the lists of several nodes into one sorted list.</summary>
+/// <remarks>
+/// Each item gets a <c>node</c> property. The result's <c>next</c> property is the cursor for the
+/// next page: the sort value of the last item.
+/// </remarks>
 /// <param name="list">The name of the list property in the results.</param>
 /// <param name="order">
 /// The property by which items are sorted, using ordinal string comparison.

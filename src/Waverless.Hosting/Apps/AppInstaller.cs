@@ -79,7 +79,7 @@ internal sealed class AppInstaller(
     }
 
     /// <summary>
-    /// Replaces the uploaded version of an app on this node with the version that the host defines.
+    /// Replaces an uploaded app version on this node with the version that is built into the host.
     /// </summary>
     /// <exception cref="AppRejectedException">
     /// This node cannot run the host's version. The installed version has not changed.
@@ -133,11 +133,11 @@ internal sealed class AppInstaller(
 
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>
-    /// Installs a package. The caller must hold the installation lock. The package is stored first,
-    /// then deployed, and only then marked as current. After a crash, the node therefore restarts
-    /// with a version that has run before.
-    /// </summary>
+    /// <summary>Installs a package. The caller must hold the installation lock.</summary>
+    /// <remarks>
+    /// The package is marked as current only after it is stored and deployed. After a crash, the node
+    /// therefore restarts with a version that has run before.
+    /// </remarks>
     private async Task<DeployedApp> InstallAsync(
         AppPackage package,
         Packages.PackageFolder packages,

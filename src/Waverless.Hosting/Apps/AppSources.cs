@@ -13,11 +13,11 @@ internal sealed class AppSources
     private readonly List<string> _paths = [];
     private readonly List<IConfiguration> _lists = [];
 
-    /// <summary>
-    /// Paths of app folders, of folders with several apps, and of zip files. Configuration sections
-    /// are read on each access, because a test or a later configuration source may replace their
-    /// values after registration.
-    /// </summary>
+    /// <summary>Paths of app folders, parent folders of apps, and zip files.</summary>
+    /// <remarks>
+    /// The configuration is read on each access, because tests and later configuration sources can
+    /// override it.
+    /// </remarks>
     public IReadOnlyList<string> Paths =>
         [
             .. _paths

@@ -3,9 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.Hosting.Logs;
 
 /// <summary>
-/// Writes each log entry to the host's logger, and ensures that the entry also reaches every
-/// <see cref="ILogTarget"/>. A target that did not get the entry from the host's logger receives it
-/// directly.
+/// Writes log entries to the host's logger. Also writes them directly to each
+/// <see cref="ILogTarget"/> that the host's logger does not reach.
 /// </summary>
 internal sealed class NodeLogger(NodeLoggers loggers, string category, ILogger host) : ILogger
 {

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace Waverless.Hosting;
 
-/// <summary>
-/// Amount of memory that is available to the process in its container or machine. In a container,
-/// the limit is read from the control group, because the garbage collector reports only the 75 % of
-/// it that the heap may use.
-/// </summary>
+/// <summary>Provides the memory limit of the process's container or machine.</summary>
+/// <remarks>
+/// A container's limit is read from its control group. The garbage collector reports only the heap
+/// limit, which is 75% of the container's limit.
+/// </remarks>
 internal static class MemoryLimit
 {
     private const string Mount = "/sys/fs/cgroup";

@@ -320,8 +320,8 @@ internal sealed class ProcessConnection : IDisposable
 
         if (request.BodyCase == Frame.BodyOneofCase.Log)
         {
-            // The process sends log entries without waiting for a reply and cannot detect a backlog.
-            // Entries above the limit are therefore dropped instead of causing a protocol error.
+            // Log entries have no reply, so the process cannot detect a backlog. Drop excess entries
+            // instead of reporting a protocol error.
             if (Interlocked.Increment(ref _logs) > _requestsMax)
             {
                 Interlocked.Decrement(ref _logs);

@@ -43,13 +43,12 @@ internal sealed class SharedInstance(
     public TimeSpan IdleMax => options.IdleTimeout;
 
     /// <summary>
-    /// Returns the process, and starts it if necessary. The caller is counted in
-    /// <see cref="ProcessInstance.Users"/>, which keeps the process running until the caller calls
-    /// <c>Users.Exit()</c>.
+    /// Returns the process, starting it if necessary. The process keeps running until the caller
+    /// calls <c>Exit()</c> on <see cref="ProcessInstance.Users"/>.
     /// </summary>
     /// <param name="ct">Cancels waiting for the process.</param>
     /// <param name="tells">
-    /// Whether the caller reports a failed start, so that it is not logged here.
+    /// True if the caller reports a failed start itself. The failure is then not logged.
     /// </param>
     /// <exception cref="StartFailedException">The process did not become ready.</exception>
     /// <exception cref="OperationCanceledException">Waiting was cancelled.</exception>
@@ -257,8 +256,8 @@ internal sealed class SharedInstance(
     }
 
     /// <summary>
-    /// Tries to use an idle process to speed up later starts, for example by creating a checkpoint of
-    /// it. Meanwhile, new calls wait until a process is available again.
+    /// Tries to use an idle process to speed up later starts, for example by checkpointing the
+    /// process. New calls wait until a process is available again.
     /// </summary>
     private bool TryLearn(ProcessInstance idle)
     {

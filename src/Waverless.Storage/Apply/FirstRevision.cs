@@ -4,30 +4,31 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Computes the first revision number of a partition that is restored, or created in a cluster.
-/// Other nodes, clients and external systems store plain revision numbers, for example as fencing
-/// tokens. These numbers must never repeat, even if all earlier data of the partition is lost. The
-/// first number is therefore computed from the current time, and grows faster than commits consume
-/// numbers.
+/// Computes the first revision number of a restored partition or of a new partition in a cluster.
 /// </summary>
+/// <remarks>
+/// Revision numbers must never repeat, even after a total data loss, because other systems use them,
+/// for example as fencing tokens. The first number is therefore derived from the current time.
+/// </remarks>
 internal static class FirstRevision
 {
     /// <summary>
-    /// The first revision number is the time in milliseconds since 2020, shifted left by this many
-    /// bits. This reserves 1,024 numbers per millisecond. A partition that averages fewer than a million
-    /// commits per second therefore never reaches the first number of a new or restored partition that
-    /// replaces it. Until the year 2298, the numbers stay below 2^53, so JavaScript represents them
-    /// exactly.
+    /// Number of bits by which the time (milliseconds since 2020) is shifted left to form the first
+    /// revision number.
     /// </summary>
+    /// <remarks>
+    /// The shift reserves 1,024 numbers per millisecond. Numbers do not repeat as long as a partition
+    /// averages fewer than a million commits per second. They stay below 2^53, JavaScript's limit for
+    /// exact integers, until the year 2298.
+    /// </remarks>
     private const int NumbersPerMsBits = 10;
 
     /// <summary>Timestamp of the commit that creates a partition.</summary>
     public const long CreationTimeMs = 0;
 
     /// <summary>
-    /// Number of revisions that a restore skips after the newest revision in the backup. Used only if
-    /// the time-based first revision would not be higher than that revision, for example because the
-    /// clock is wrong.
+    /// Number of revisions that a restore skips if the time-based first revision is not higher than
+    /// the backup's newest revision. This can happen if the clock is wrong.
     /// </summary>
     private const ulong Gap = 1UL << 40;
 

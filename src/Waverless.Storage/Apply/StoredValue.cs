@@ -2,10 +2,11 @@ using System.Buffers.Binary;
 
 namespace Waverless.Storage.Apply;
 
-/// <summary>
-/// Encodes values for the store: 1 byte of flags, 8 bytes revision number, 8 bytes deadline if flag
-/// 1 is set, then the value. Conditions need to read only the header.
-/// </summary>
+/// <summary>Encodes values for the store as a header followed by the value.</summary>
+/// <remarks>
+/// The header contains the flags (1 byte), the revision number (8 bytes) and, if flag 1 is set, the
+/// deadline (8 bytes). Condition checks read only the header.
+/// </remarks>
 internal static class StoredValue
 {
     /// <summary>Maximum length of the header in bytes.</summary>

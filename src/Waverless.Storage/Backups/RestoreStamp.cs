@@ -57,10 +57,13 @@ internal static class RestoreStamp
     }
 
     /// <summary>
-    /// Replaces the change log of a partition with one empty commit. That commit's revision number is
-    /// higher than any number that the partition may have used before. The old changes are not needed,
-    /// because earlier revisions are rejected afterwards.
+    /// Replaces a partition's change log with one empty commit that has a new, higher revision
+    /// number.
     /// </summary>
+    /// <remarks>
+    /// The number is higher than any that the partition may have used. Earlier revisions are rejected
+    /// afterwards, so the old changes are not needed.
+    /// </remarks>
     /// <param name="batch">Receives the records.</param>
     /// <param name="keys">Keys of the partition.</param>
     /// <param name="keyspace">The store.</param>

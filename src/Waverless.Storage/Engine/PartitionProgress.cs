@@ -65,10 +65,12 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
     }
 
     /// <summary>
-    /// Waits until there may be a commit with a higher revision number than the given one. The
-    /// caller must check the number again, because the cancellation of one wait wakes all waiting
-    /// readers. Returns immediately after <see cref="End"/>.
+    /// Waits for a commit whose revision number is higher than <paramref name="number"/>.
     /// </summary>
+    /// <remarks>
+    /// The wait can end early, so the caller must check the revision again. Cancelling one wait wakes
+    /// all readers. After <see cref="End"/>, the method returns immediately.
+    /// </remarks>
     public async Task WaitAboveAsync(ulong number, CancellationToken ct)
     {
         // Task.WaitAsync would resume on the thread pool and not on the caller's scheduler.

@@ -8,11 +8,13 @@ using Waverless.Storage.Diagnostics;
 namespace Waverless.Storage.History;
 
 /// <summary>
-/// Stores the invocation history in a separate folder, as a ring of files (docs/adr/0012). Old
-/// records are removed by deleting whole files, so that neither writes nor deletions affect the
-/// data of apps. Each batch is one write to the operating system: it survives a crash of the
-/// process. After a power failure, all records before the first damaged one can be read.
+/// Stores the invocation history as a ring of files in its own folder (docs/adr/0012).
 /// </summary>
+/// <remarks>
+/// Old records are removed by deleting whole files. Writes and deletions do not affect app data. Each
+/// batch is written in one system call and survives a process crash. After a power failure, the
+/// records before the first damaged record are readable.
+/// </remarks>
 internal sealed class FileHistoryStore(
     string folder,
     HistoryStoreOptions options,

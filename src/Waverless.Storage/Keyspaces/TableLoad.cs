@@ -3,11 +3,11 @@ using Waverless.Storage.Native;
 
 namespace Waverless.Storage.Keyspaces;
 
-/// <summary>
-/// Writes many records to table files and then adds the files to a RocksDB database. This is faster
-/// than batches, whose records go through the write buffer and are written again by compactions.
-/// Not thread-safe.
-/// </summary>
+/// <summary>Bulk-loads records into a RocksDB database as table files. Not thread-safe.</summary>
+/// <remarks>
+/// A bulk load is faster than write batches, because it bypasses the write buffer and the compactions
+/// that follow.
+/// </remarks>
 /// <param name="database">The database.</param>
 /// <param name="folder">
 /// New folder for the files. It must be on the same disk as the database, and is deleted after the load.
@@ -21,10 +21,11 @@ internal sealed class TableLoad(
     long fileBytes = TableLoad.FileBytes
 ) : IDisposable
 {
-    /// <summary>
-    /// Default size of a table file in bytes. Larger files are slower to write. After each megabyte,
-    /// RocksDB scans the whole file for pages that the operating system has cached.
-    /// </summary>
+    /// <summary>Default size of a table file in bytes.</summary>
+    /// <remarks>
+    /// Larger files are slower to write, because RocksDB scans the whole file for cached pages after
+    /// each megabyte.
+    /// </remarks>
     public const long FileBytes = 32 * 1024 * 1024;
 
     /// <summary>Maximum number of complete files that are being synced to disk.</summary>

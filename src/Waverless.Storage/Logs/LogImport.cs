@@ -14,9 +14,8 @@ namespace Waverless.Storage.Logs;
 internal sealed class LogImport(EngineContext context, uint number) : ILogReader, IDisposable
 {
     /// <summary>
-    /// Number of bytes at the start of a checkpoint that are imported with write batches. Later data
-    /// can be bulk-loaded from table files. For a small partition, write batches are faster than
-    /// syncing a table file.
+    /// Number of checkpoint bytes that are imported with write batches before bulk loading can begin.
+    /// Write batches are faster for small partitions, because no table file has to be synced.
     /// </summary>
     public const int BatchedBytesMax = 16 * 1024 * 1024;
 

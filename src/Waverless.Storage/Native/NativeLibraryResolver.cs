@@ -3,11 +3,11 @@ using System.Runtime.InteropServices;
 
 namespace Waverless.Storage.Native;
 
-/// <summary>
-/// Finds the native library of the NuGet package <c>RocksDB</c>. The .NET runtime does not always
-/// find it, because the library has a different name on musl systems, and an app that was built
-/// without a runtime identifier has it only in a subfolder of <c>runtimes/</c>.
-/// </summary>
+/// <summary>Locates the native library of the <c>RocksDB</c> NuGet package.</summary>
+/// <remarks>
+/// The .NET runtime can miss the library in two cases. On musl systems, the library has a different
+/// name. In apps built without a runtime identifier, it exists only under <c>runtimes/</c>.
+/// </remarks>
 internal static class NativeLibraryResolver
 {
     private static readonly Lazy<bool> Registered = new(Register);

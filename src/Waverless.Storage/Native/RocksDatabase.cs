@@ -35,12 +35,11 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     /// </summary>
     public Task Closed => _closed.Task;
 
-    /// <summary>
-    /// Highest partition number that may have been issued twice. Only reads of
-    /// partitions with higher numbers can ignore range deletions (see
-    /// <see cref="RangeDeletions.CanSkip"/>). With the default value, no read ignores range
-    /// deletions.
-    /// </summary>
+    /// <summary>Highest partition number that may have been reused.</summary>
+    /// <remarks>
+    /// Reads can skip the check for range deletions only in partitions with higher numbers (see
+    /// <see cref="RangeDeletions.CanSkip"/>). By default, no read skips the check.
+    /// </remarks>
     public uint ReusedNumbersMax { get; set; } = uint.MaxValue;
 
     /// <summary>
@@ -441,9 +440,12 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     }
 
     /// <summary>
-    /// Syncs the write-ahead log and records its last sequence number in <see cref="Mark"/>. The next
-    /// start treats a shorter log as damaged, even if the operating system has crashed in the meantime.
+    /// Syncs the write-ahead log and records its last sequence number in <see cref="Mark"/>.
     /// </summary>
+    /// <remarks>
+    /// If the log is shorter at the next start, it counts as damaged, even after an operating system
+    /// crash.
+    /// </remarks>
     private void CompleteMark()
     {
         if (Mark is not { } mark)

@@ -6,18 +6,15 @@ namespace Waverless.Storage.Recovery;
 /// this is the last change that was synced to disk. 0 if it is unknown.
 /// </param>
 /// <param name="IsSameBoot">
-/// Whether the operating system has not restarted since the store was last open. If so, only the
-/// last record can be incomplete. After a crash of the system, any change that was not synced to
-/// disk may be missing.
+/// True if the operating system has not restarted since the store was last open. In that case, only
+/// the last record can be incomplete. Otherwise, any unsynced change may be missing.
 /// </param>
 /// <param name="MayLackCommits">
-/// Whether the system was restarted while the store was open and commits were not synced to disk.
-/// Acknowledged commits may then be missing, and their revisions must not be issued again.
+/// True if the operating system restarted while the store was open with unsynced commits.
+/// Acknowledged commits may be missing, and their revisions must not be reused.
 /// </param>
 /// <param name="Manifest">Expected file number and length of RocksDB's manifest.</param>
-/// <param name="Logs">
-/// Numbers of the oldest log files at the time when these values were recorded.
-/// </param>
+/// <param name="Logs">Numbers of the oldest log files when the extent was recorded.</param>
 internal sealed record LogExtent(
     ulong Last,
     bool IsSameBoot,

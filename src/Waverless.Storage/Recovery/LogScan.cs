@@ -95,8 +95,8 @@ internal sealed class LogScan
         Highest = Math.Max(Highest, last);
         if (reader.DamagedAt is { } damagedAt)
         {
-            // Treat damage before the first complete record as a gap. Without an earlier record, the
-            // sequence numbers cannot show whether changes are missing, so assume that they are.
+            // Damage before the first complete record counts as a gap, because there is no earlier
+            // sequence number to compare with.
             HasGap |= Last == 0;
             Note(file, damagedAt);
             reader.ForgetDamage();

@@ -5,12 +5,12 @@ using Waverless.Wasm.Engine;
 
 namespace Waverless.Wasm.Modules;
 
-/// <summary>
-/// Format of a cached module. The data is the module's shape (its imports and exports), followed by its
-/// machine code. The header before the data contains a magic number, the length of the data, the
-/// engine's fingerprint, the SHA-256 hash of the WebAssembly module, the SHA-256 hash of everything
-/// that follows, and the length of the shape.
-/// </summary>
+/// <summary>Reads and writes the file format of a cached module.</summary>
+/// <remarks>
+/// The header contains, in order: a magic number, the data length, the engine fingerprint, the
+/// SHA-256 hash of the module, the SHA-256 hash of the rest of the file, and the shape length. The
+/// data consists of the shape (imports and exports) and the machine code.
+/// </remarks>
 internal static class CacheEntry
 {
     internal const int HeaderBytes = 8 + 8 + EngineFingerprint.Length + HashBytes + HashBytes + 8;

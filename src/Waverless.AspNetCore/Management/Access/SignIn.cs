@@ -5,11 +5,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Waverless.AspNetCore.Management;
 
-/// <summary>
-/// Applies the host's authorization policies to routes that also accept API keys. The authorization
-/// middleware would refuse requests that have a key but no user. It therefore ignores these routes,
-/// and this class applies the policies to requests without a key.
-/// </summary>
+/// <summary>Applies the host's authorization policies to routes that also accept API keys.</summary>
+/// <remarks>
+/// These routes bypass the authorization middleware, which would reject requests with a key but no
+/// user. This class applies the policies to requests without a key.
+/// </remarks>
 internal sealed class SignIn
 {
     private readonly (ManagementRole Role, string Policy)[] _policies;

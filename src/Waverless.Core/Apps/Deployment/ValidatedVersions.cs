@@ -12,8 +12,8 @@ internal sealed class ValidatedVersions
 
     /// <summary>Stores a version, replacing the stored version of the same app.</summary>
     /// <returns>
-    /// The version that the caller must dispose: the replaced one, or <paramref name="tried"/>
-    /// itself if the collection is closed. Null if there is none.
+    /// The replaced version, or null if there was none. If the collection is closed, returns
+    /// <paramref name="tried"/>. The caller must dispose the returned version.
     /// </returns>
     public ValidatedVersion? Keep(string app, ValidatedVersion tried)
     {

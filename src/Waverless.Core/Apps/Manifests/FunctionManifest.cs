@@ -154,8 +154,8 @@ public sealed record FunctionManifest
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns the trigger for requests to <c>/{app}/{function}</c> with an HTTP method, or null if
-    /// the method does not call the function at this path.
+    /// Returns the trigger that handles an HTTP method at <c>/{app}/{function}</c>, or null if there
+    /// is none.
     /// </summary>
     /// <param name="method">HTTP method. Case-insensitive.</param>
     public HttpTrigger? FindHttp(string method)

@@ -3,10 +3,13 @@ using System.Globalization;
 namespace Waverless.Entities.Keys;
 
 /// <summary>
-/// Encodes numbers so that their bytes sort by value. Integers and decimals with the same value
-/// have the same encoding: the sign, the number of digits before the decimal point plus 50, and the
-/// digits. For negative numbers, each digit is replaced by its complement.
+/// Encodes numbers so that their bytes sort by value. Equal integers and decimals have the same
+/// encoding.
 /// </summary>
+/// <remarks>
+/// The encoding consists of the sign, the exponent and the digits. The exponent is 50 plus the number
+/// of digits before the decimal point. The digits of a negative number are complemented.
+/// </remarks>
 internal static class IndexNumber
 {
     private const byte Negative = (byte)'1';

@@ -5,12 +5,12 @@ using System.Text;
 
 namespace Waverless.Entities.Keys;
 
-/// <summary>
-/// Encodes a value as a part of an entity's key. A string that contains only <c>A-Z a-z 0-9 -</c>
-/// normally stays as it is. Other strings get the prefix <c>--</c> and are escaped: each UTF-8 byte
-/// that is not an ASCII letter or digit becomes <c>-</c> and two hexadecimal digits. A long string is
-/// truncated and ends with a hash of the whole string.
-/// </summary>
+/// <summary>Encodes a value as a part of an entity's key.</summary>
+/// <remarks>
+/// A string of only <c>A-Z a-z 0-9 -</c> is normally unchanged. Other strings are prefixed with
+/// <c>--</c> and escaped. Escaping replaces each UTF-8 byte other than a letter or digit with
+/// <c>-</c> and two hexadecimal digits. A long string is truncated, and its hash is appended.
+/// </remarks>
 internal static class KeyPart
 {
     /// <summary>Maximum length of an encoded part in bytes.</summary>

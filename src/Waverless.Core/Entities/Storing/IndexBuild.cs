@@ -3,10 +3,12 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Adds existing entities to new indexes and migrates entities of earlier versions, concurrently with
-/// other writes. Stale index entries of earlier program versions are deleted first. Each step is one
-/// commit that also stores the progress, so the build can resume on another node or after a restart.
+/// Adds existing entities to new indexes and migrates entities to the current version.
 /// </summary>
+/// <remarks>
+/// The build first deletes stale index entries. Other writes can run concurrently. Each step commits
+/// its progress, so the build can resume after a restart or on another node.
+/// </remarks>
 /// <param name="store">Store of the entities.</param>
 internal sealed class IndexBuild<T>(IEntityStore store)
     where T : class, IEntity<T>

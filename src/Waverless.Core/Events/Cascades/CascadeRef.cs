@@ -3,14 +3,14 @@ using System.ComponentModel;
 namespace Waverless.Events;
 
 /// <summary>
-/// Identifies the cascade that an event belongs to, and the event's depth in that cascade. A cascade
-/// consists of all events that one call (the root call) has caused, directly or indirectly.
+/// Identifies an event's cascade and the event's depth in it. A cascade is the set of events caused
+/// directly or indirectly by one root call.
 /// </summary>
 /// <param name="RootNode">
 /// Node whose caller waits for the cascade. Only meaningful if <paramref name="Id"/> is not 0.
 /// </param>
 /// <param name="BootId">
-/// Identifies the process of that node. If the node restarts, the caller no longer waits.
+/// Identifies the process of the root node. The caller's wait ends if that node restarts.
 /// </param>
 /// <param name="Id">Id of the cascade. 0 if no caller waits for it.</param>
 /// <param name="Depth">

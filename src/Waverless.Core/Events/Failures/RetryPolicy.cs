@@ -3,10 +3,11 @@ using Waverless.Apps;
 namespace Waverless.Events;
 
 /// <summary>
-/// Computes the delay before a failed event runs again: exponential backoff with jitter. By
-/// default, half of the delay is random. If a function does not specify a setting, the node's
-/// setting applies.
+/// Computes the retry delay of a failed event, using exponential backoff with jitter.
 /// </summary>
+/// <remarks>
+/// By default, half of the delay is random. A function's retry settings override the node's settings.
+/// </remarks>
 internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan longest, Random random)
 {
     private readonly Lock _lock = new();
@@ -52,9 +53,9 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
 
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
     /// <remarks>
-    /// Normally, the maximum delay in the node's settings applies. That setting is chosen for the
-    /// node's number of attempts. For a rule with its own number of attempts, the result is therefore
-    /// at most <see cref="LongestDefault"/>.
+    /// The node's maximum delay applies, but that value is tuned for the node's number of attempts.
+    /// If the rule sets its own number of attempts, the result is capped at
+    /// <see cref="LongestDefault"/>.
     /// </remarks>
     private TimeSpan Longest(RetryRule rule) =>
         rule.Attempts is not null && longest > LongestDefault ? LongestDefault : longest;

@@ -58,11 +58,11 @@ internal sealed class PendingEvent
     /// </summary>
     public bool RunsAlone { get; set; }
 
-    /// <summary>
-    /// Whether a duplicate run might complete the event first. This is possible if the event was sent
-    /// to another node, or if an earlier process or partition owner may have started it. If true, the
-    /// commit that completes the event succeeds only if the event's record still exists.
-    /// </summary>
+    /// <summary>Whether a duplicate run might complete the event first.</summary>
+    /// <remarks>
+    /// Duplicates are possible after a remote run, a restart or a change of partition owner. If true,
+    /// the completing commit succeeds only if the event's record still exists.
+    /// </remarks>
     public bool IsDoubtful { get; set; }
 
     /// <summary>Tag of the job that the event runs. Null if the event is not a job.</summary>
@@ -80,10 +80,10 @@ internal sealed class PendingEvent
     /// <summary>Whether an earlier event in the same batch has the same ordering key.</summary>
     public bool IsBehind { get; set; }
 
-    /// <summary>
-    /// Returns whether another event can join a batch that starts with this event. Both events must
-    /// be in the same cascade, so that a caller that waits for one cascade is not delayed by another.
-    /// </summary>
+    /// <summary>Returns whether another event can run in the same batch as this event.</summary>
+    /// <remarks>
+    /// A batch never mixes cascades, so that one cascade cannot delay the caller of another.
+    /// </remarks>
     public bool SharesWindow(PendingEvent other) =>
         !RunsAlone
         && !other.RunsAlone
@@ -91,9 +91,8 @@ internal sealed class PendingEvent
         && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
-    /// Returns the due time of the event's retry, in Unix milliseconds. A wrong clock may have dated
-    /// the last failure in the future. In that case, the retry delay is counted from the current
-    /// time.
+    /// Returns the due time of the event's retry in Unix milliseconds. If a wrong clock dated the
+    /// last failure in the future, the retry delay starts at the current time.
     /// </summary>
     public long DueBy(long nowMs, long dueMs) =>
         Record.Errors is [.., var last]

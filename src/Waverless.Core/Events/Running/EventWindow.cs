@@ -2,11 +2,11 @@ using Waverless.Runtime;
 
 namespace Waverless.Events;
 
-/// <summary>
-/// Events that share one invocation, with the outcome of each event. The function begins the events
-/// one after the other. A write belongs to the event that was begun last, or to all events if none
-/// has been begun. Not thread-safe: each invocation has its own window.
-/// </summary>
+/// <summary>Holds the events of one invocation and their outcomes. Not thread-safe.</summary>
+/// <remarks>
+/// The function starts the events in order. Each write belongs to the most recently started event.
+/// Writes made before the first event starts belong to all events.
+/// </remarks>
 internal sealed class EventWindow
 {
     /// <summary>

@@ -14,8 +14,7 @@ internal interface IEventPlacer
     bool MayNotRunHere(DeployedFunction function);
 
     /// <summary>
-    /// Runs an event on another node. If that node fails, other nodes are tried, up to a maximum
-    /// number.
+    /// Runs an event on another node. If that node fails, tries a limited number of other nodes.
     /// </summary>
     /// <param name="place">Node to try first.</param>
     /// <param name="function">Function to run.</param>

@@ -17,9 +17,8 @@ internal struct HostTraffic
     /// <summary>Records the read of a value.</summary>
     /// <param name="bytes">Length of the value.</param>
     /// <param name="mayTravel">
-    /// Whether a function on another node would receive this value together with its triggering
-    /// event. If true, and if this is the invocation's first access to the store,
-    /// <see cref="RoundTrips"/> is not incremented.
+    /// Whether the value can be sent to another node along with the triggering event. Such a read
+    /// does not count as a round trip if it is the invocation's first store access.
     /// </param>
     public void Read(int bytes, bool mayTravel)
     {

@@ -87,11 +87,11 @@ internal sealed partial class InvocationHost
         return new ValueTask<CommitResult>(Admitted(committing.Result, commit, conditions));
     }
 
-    /// <summary>
-    /// Returns whether the function may continue before its commit is durable. Continuing is safe
-    /// only if losing the commit would also discard all later effects of the function. The event that
-    /// started the function would then run again.
-    /// </summary>
+    /// <summary>Returns whether the function may continue before its commit is durable.</summary>
+    /// <remarks>
+    /// This is safe only if a lost commit also discards all later effects of the function. The
+    /// triggering event then runs again.
+    /// </remarks>
     private bool MayContinueEarly(DeployedFunction function, KvBatch batch, bool reachesOther) =>
         _isEarly
         && runner.Commits.Engine is IEarlyEvents { AnnouncesEarly: true }

@@ -23,11 +23,11 @@ internal static class IdempotencyScope
     public static byte[] OfCall(FunctionAddress function, string principal, string key) =>
         Of(Call, function.Function, principal, key);
 
-    /// <summary>
-    /// Returns the system key for a message's idempotency key. For a message without a principal,
-    /// pass the app's name as <paramref name="principal"/>. Messages from the app's functions and
-    /// from host code then share one set of idempotency keys.
-    /// </summary>
+    /// <summary>Returns the system key for a message's idempotency key.</summary>
+    /// <remarks>
+    /// If the message has no principal, pass the app's name as <paramref name="principal"/>. The
+    /// app's functions and host code then share the same idempotency keys.
+    /// </remarks>
     public static byte[] OfMessage(string principal, FunctionAddress target, string key) =>
         Of(Queued, target.Function, principal, key);
 

@@ -1,11 +1,13 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Provides the result of a commit before the commit is durable, if the engine implements
-/// <see cref="IEarlyEvents"/>. A function may use an early result only if it has no effects other than
-/// further commits to the same partition. If the first commit is lost, the further commits fail too,
-/// so the function leaves no effects behind.
+/// Provides the result of a commit before the commit is durable. Requires an engine that implements
+/// <see cref="IEarlyEvents"/>.
 /// </summary>
+/// <remarks>
+/// A function may use an early result only if its sole effects are further commits to the same
+/// partition. Those commits fail if the first commit is lost.
+/// </remarks>
 internal sealed class EarlyResult
 {
     private readonly TaskCompletionSource<CommitResult> _result = new(

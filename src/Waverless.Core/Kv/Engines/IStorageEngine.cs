@@ -3,11 +3,10 @@ using Waverless.Events;
 
 namespace Waverless.Kv;
 
-/// <summary>
-/// Interface for storage engines. An engine stores partitions of ordered keys and event records,
-/// which are changed only by commits. Calls that do not have to wait complete synchronously.
-/// Thread-safe.
-/// </summary>
+/// <summary>Stores partitions of ordered keys and event records. Thread-safe.</summary>
+/// <remarks>
+/// Data changes only through commits. Calls complete synchronously unless they have to wait.
+/// </remarks>
 public interface IStorageEngine : IAsyncDisposable
 {
     /// <summary>Capabilities of the engine.</summary>
@@ -71,11 +70,13 @@ public interface IStorageEngine : IAsyncDisposable
     ValueTask<IReadSnapshot> SnapshotAsync(PartitionId p, ReadOptions how, CancellationToken ct);
 
     /// <summary>
-    /// Reads a partition's list of expiring keys. Returns the entries that expire within a time span
-    /// on the store's clock, ordered by expiry time. The result includes entries whose values have
-    /// since been replaced. The caller must call <see cref="Commit.Expire"/> for these entries too,
-    /// to remove them from the list.
+    /// Returns the keys of a partition that expire within a span of store time, ordered by expiry
+    /// time.
     /// </summary>
+    /// <remarks>
+    /// The result can include stale entries for values that were overwritten. The caller must also
+    /// call <see cref="Commit.Expire"/> for stale entries, to remove them.
+    /// </remarks>
     /// <param name="p">The partition.</param>
     /// <param name="fromMs">
     /// Start of the span in Unix milliseconds, or 0 if the earliest expiry time is unknown. A start

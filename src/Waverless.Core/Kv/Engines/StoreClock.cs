@@ -4,10 +4,12 @@ namespace Waverless.Kv;
 internal static class StoreClock
 {
     /// <summary>
-    /// Maximum time in milliseconds by which the system clock may lag behind the latest commit.
-    /// Within this limit, store time stands still until the clock has caught up. A larger lag means
-    /// that the clock was set back, and store time then moves back to match the clock.
+    /// Maximum time in milliseconds that the system clock may lag behind the latest commit.
     /// </summary>
+    /// <remarks>
+    /// Store time pauses during a smaller lag. After a larger lag, store time is set back to the
+    /// system clock.
+    /// </remarks>
     public const long SkewMaxMs = 10_000;
 
     /// <summary>Returns the store time of a commit or a read in Unix milliseconds.</summary>

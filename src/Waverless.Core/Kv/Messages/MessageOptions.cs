@@ -32,8 +32,8 @@ public sealed record MessageOptions
     public string? OrderingKey { get; init; }
 
     /// <summary>
-    /// Value that determines in which partition of the target app the function runs. Keys whose
-    /// partition placeholder has the same value are in the same partition.
+    /// Selects the partition of the target app in which the function runs. This is the partition of
+    /// the keys that have this value in their partition placeholder.
     /// </summary>
     /// <value>
     /// 1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null, which uses the

@@ -4,11 +4,12 @@ namespace Waverless.Runtime.Managed;
 
 public sealed partial class FunctionBuilder
 {
-    /// <summary>
-    /// Adds a trigger for events of other functions that have failed permanently. The function is enqueued in
-    /// the commit that creates the dead letter. The payload describes the failure as JSON.
-    /// <see cref="FunctionContextFailureExtensions.GetFailedEvent"/> reads it.
-    /// </summary>
+    /// <summary>Triggers the function when an event of another function fails permanently.</summary>
+    /// <remarks>
+    /// The trigger message is enqueued in the same commit as the dead letter. Its JSON payload
+    /// describes the failure. Read the payload with
+    /// <see cref="FunctionContextFailureExtensions.GetFailedEvent"/>.
+    /// </remarks>
     /// <param name="functions">
     /// Functions whose failures trigger this function, as <c>app/function</c> or as the name of a function
     /// in the same app. If empty, failures of all functions of the app trigger this function.

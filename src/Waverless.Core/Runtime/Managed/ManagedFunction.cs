@@ -5,11 +5,13 @@ namespace Waverless.Runtime.Managed;
 /// <summary>A .NET function that is ready to run.</summary>
 /// <param name="Address">Address of the function.</param>
 /// <param name="Handler">Handler that calls the function.</param>
-/// <param name="Placeholders">Named placeholders in the key patterns of its triggers.</param>
-/// <param name="ReadsQuery">
-/// Whether it reads parameters from the query string in addition to its payload.
+/// <param name="Placeholders">
+/// Named placeholders in the key patterns of the function's triggers.
 /// </param>
-/// <param name="Needs">Other parts of HTTP requests that it reads.</param>
+/// <param name="ReadsQuery">
+/// Whether the function reads query parameters in addition to its payload.
+/// </param>
+/// <param name="Needs">Other parts of the HTTP request that the function reads.</param>
 internal sealed record ManagedFunction(
     FunctionAddress Address,
     FunctionHandler Handler,

@@ -70,8 +70,8 @@ internal sealed class AppWarmth
     }
 
     /// <summary>
-    /// Returns whether enough time has passed since the last request to warm this app in advance.
-    /// If several threads call this method at once, only one of them gets true.
+    /// Returns whether the app may be prewarmed again. Returns true at most once per interval of
+    /// <paramref name="ticks"/>, even for concurrent callers.
     /// </summary>
     public bool TryAskAhead(long now, long ticks)
     {

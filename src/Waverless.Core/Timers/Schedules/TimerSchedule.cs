@@ -8,8 +8,8 @@ namespace Waverless.Timers;
 internal sealed class TimerSchedule
 {
     /// <summary>
-    /// How far to search back from the current time for a timer's latest occurrences, in
-    /// milliseconds. If a search finds too few occurrences, it is repeated with the next value.
+    /// Look-back periods in milliseconds for finding a timer's latest occurrences. The search tries
+    /// each period in turn until it finds enough occurrences.
     /// </summary>
     private static readonly long[] Spans =
     [

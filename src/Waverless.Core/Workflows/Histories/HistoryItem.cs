@@ -60,7 +60,8 @@ internal enum HistoryKind : byte
 /// <summary>A step of a workflow, or an input that the workflow's code has received.</summary>
 /// <param name="Kind">Kind of the item.</param>
 /// <param name="Step">
-/// Number of the step. For an input, the step that it belongs to, or 0. Numbers are never reused.
+/// Step number, which is never reused. For an input, the number of the related step, or 0 if there is
+/// none.
 /// </param>
 /// <param name="TimeMs">Time of the item in Unix milliseconds.</param>
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)

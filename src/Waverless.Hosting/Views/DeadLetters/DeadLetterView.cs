@@ -5,10 +5,10 @@ using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>
-/// Lets nodes that run the previous Waverless version read and change this node's dead letters
-/// through view requests. A cluster contains such nodes during a rolling update.
-/// </summary>
+/// <summary>Serves view requests that read and change this node's dead letters.</summary>
+/// <remarks>
+/// Nodes that run the previous Waverless version send these requests during a rolling update.
+/// </remarks>
 /// <param name="node">Node that has the dead letters.</param>
 /// <param name="name">One of <see cref="Names"/>.</param>
 internal sealed class DeadLetterView(Node node, string name) : INodeView

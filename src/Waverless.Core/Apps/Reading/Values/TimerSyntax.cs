@@ -7,8 +7,7 @@ internal static class TimerSyntax
         "an interval of at least 100ms, or a cron expression of 5 or 6 fields";
 
     /// <summary>
-    /// A schedule with at least this many words is assumed to be a cron expression when an error is
-    /// reported. Shorter schedules, such as <c>every 5m</c>, get no cron error message.
+    /// Minimum number of words for an invalid schedule to be reported as an invalid cron expression.
     /// </summary>
     private const int FieldsMeantMin = 4;
 
