@@ -4,9 +4,8 @@ using Waverless.Diagnostics;
 namespace Waverless.Telemetry;
 
 /// <summary>
-/// Ensures that invocations have a trace id for log entries even if no spans are recorded. An
-/// invocation within another activity, such as that of the web server, uses the trace id of that
-/// activity.
+/// Gives each invocation a trace id for its log entries, even if no spans are recorded. An invocation
+/// with a parent activity, such as an HTTP request, uses the parent's trace id.
 /// </summary>
 internal static class TraceIdListener
 {

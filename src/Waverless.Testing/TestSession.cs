@@ -51,9 +51,8 @@ internal sealed class TestSession
 }
 
 /// <summary>
-/// Lets the test clock run at normal speed as soon as the host stops or is disposed, so that the
-/// node's shutdown timeouts can expire. This service is created after the node and is therefore
-/// disposed before the node.
+/// Runs the test clock at normal speed once the host stops or is disposed, so that the node's
+/// shutdown timeouts can expire. This service is created after the node, so it is disposed first.
 /// </summary>
 internal sealed class TestShutdown : IHostedService, IDisposable
 {

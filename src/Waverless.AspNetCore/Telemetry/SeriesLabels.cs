@@ -8,9 +8,8 @@ namespace Waverless.AspNetCore.Telemetry;
 internal static class SeriesLabels
 {
     /// <summary>
-    /// Formats the tags of a metric and the node's label as a comma-separated list of Prometheus
-    /// labels. If several tag names become the same label, their values are joined with a semicolon,
-    /// because Prometheus rejects duplicate labels.
+    /// Formats a metric's tags and the node label as comma-separated Prometheus labels. Prometheus
+    /// rejects duplicate labels, so tags that map to the same label are joined with a semicolon.
     /// </summary>
     public static string Of(ReadOnlyTagCollection tags, KeyValuePair<string, string> node)
     {

@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Waverless.Cli.Children;
 
 /// <summary>
-/// Runs this tool in a child process that stops when its input ends. The system closes the input
-/// when this process ends for any reason, so no child process is left behind.
+/// Runs the CLI in a child process. The child exits when its standard input is closed, so it does not
+/// outlive the parent process.
 /// </summary>
 internal sealed class ToolProcess : IAsyncDisposable
 {

@@ -127,8 +127,8 @@ internal sealed class CatalogStore(IKvStore store)
     }
 
     /// <summary>
-    /// Marks the deployment of a package as finished, and deletes the package if it is not kept.
-    /// Does nothing if the package has been uploaded again in the meantime.
+    /// Marks the deployment of a package as finished. Deletes the package if
+    /// <paramref name="isKept"/> is false. Does nothing if the package has since been uploaded again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task SettleAsync(Upload upload, bool isKept, CancellationToken ct)

@@ -5,9 +5,8 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Starts to serve the shards that the placement map assigns to this node, and deletes local partitions
-/// that the map assigns to other nodes. All decisions depend only on stored state, so the work
-/// continues correctly after a crash.
+/// Opens the shards that the placement map assigns to this node, and deletes local partitions that
+/// belong to other nodes. Uses only stored state, so it can resume after a crash.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="copies">Checks which copies can be deleted.</param>
@@ -122,13 +121,12 @@ internal sealed class ShardKeeper(
 
     /// <summary>Deletes the local copies of partitions that other nodes own.</summary>
     /// <remarks>
-    /// A copy is deleted only if both the current placement map and the map on disk assign the
-    /// partition to another node. The map on disk matters because the node uses it after a crash, and
-    /// would serve a deleted partition as empty. In case both maps are wrong, the partition's owner
-    /// must also confirm that it has the data.
+    /// A copy is deleted only if the current placement map and the map on disk both assign it to
+    /// another node. After a crash, the node uses the map on disk and would serve a deleted partition
+    /// as empty. As a safeguard, the owner must also confirm that it has the data.
     /// <para>
-    /// Call this method only if the current map was read after this node registered. With an older map,
-    /// a move that began earlier could still assign a deleted partition to this node.
+    /// The current map must have been read after this node registered. Otherwise, an earlier move
+    /// could still assign a deleted partition to this node.
     /// </para>
     /// </remarks>
     private async Task DeleteForeignAsync(PlacementMap remembered)

@@ -5,12 +5,12 @@ using Waverless.Kv;
 
 namespace Waverless.Cluster.Moves;
 
-/// <summary>
-/// One move of shards from this node to a target node. First, all data is copied while commits
-/// continue. Records that changed meanwhile are copied in several more rounds. Then the shards are
-/// closed, the remaining changes are copied, and the placement map is changed. The target owns the
-/// shards from the moment the map changes.
-/// </summary>
+/// <summary>Moves shards from this node to a target node.</summary>
+/// <remarks>
+/// The move copies all data while commits continue, then copies changed records in several rounds.
+/// Finally, it closes the shards, copies the remaining changes, and updates the placement map. The
+/// target owns the shards as soon as the map is updated.
+/// </remarks>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="shards">The shards to move.</param>
 /// <param name="to">The target node.</param>
@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // The move may have paused the shards' events without closing the shards. ShardKeeper resumes
-        // the events only when it reopens a closed shard, so the shards must be closed here.
+        // Close the shards so that ShardKeeper reopens them. Only reopening resumes the events that
+        // the move has paused.
         Close();
     }
 
@@ -243,9 +243,8 @@ internal sealed class ShardMove(
     }
 
     /// <summary>
-    /// Assigns the shards to the target node in the placement map in the cluster's metadata. If the
-    /// outcome of a write is unknown, reads the map again until the outcome is clear. The shards
-    /// reject commits during this time.
+    /// Updates the placement map so that the target node owns the shards. Retries until the outcome
+    /// of the update is known. The shards reject commits in the meantime.
     /// </summary>
     /// <exception cref="MoveFailedException">The map was not changed, and will not be.</exception>
     private async Task ChangeMapAsync(ulong theirs)
@@ -271,9 +270,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read the target node's state first and the placement map second. If the target has begun to
-        // leave the cluster, pending writes of this move can no longer change the map. The second
-        // read then shows the final outcome of the move.
+        // Read the target node's state before the placement map. Once the target is leaving the
+        // cluster, this move can no longer change the map, so the map then shows the move's final
+        // outcome.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -307,9 +306,9 @@ internal sealed class ShardMove(
         {
             if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The source or target node has registered with the cluster again since the move
-                // began. The move can change the placement map only while both registrations are
-                // unchanged, so it can no longer succeed.
+                // The move can no longer succeed, because the source or target node has registered
+                // again. The placement map update requires the registrations from the start of the
+                // move.
                 throw new MoveFailedException(
                     $"node {greeting.Node} registered again during the move"
                 );

@@ -170,9 +170,9 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     }
 
     /// <summary>
-    /// Reacquires a lock whose release is deferred until the function's commit. Returns null if there
-    /// is no such lock. If the lock is a read lock and a write lock is requested, releases the read
-    /// lock and returns null.
+    /// Reacquires a lock that the function has unlocked but that stays held until the commit. Returns
+    /// null if there is no such lock. A read lock cannot be upgraded: a write request releases it and
+    /// returns null.
     /// </summary>
     private LockHolder? TakeBack(LockName name, LockMode mode)
     {

@@ -72,8 +72,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Checks the data that other nodes hold for each app whose partition settings changed when this
-    /// node started. Called when this node can reach the cluster.
+    /// Checks the data on other nodes for apps whose partition settings changed at node startup.
+    /// Called once the cluster is reachable.
     /// </summary>
     /// <param name="catalog">The deployed apps.</param>
     /// <param name="ct">Cancels the check.</param>
@@ -124,8 +124,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the partition layout of an app's existing data, for an app that is not currently
-    /// deployed. Null if the layout was not recorded and cannot be inferred.
+    /// Returns the partition layout of the stored data of an undeployed app. Returns null if the
+    /// layout is unknown.
     /// </summary>
     private PartitionLayout? BeforeStart(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)
@@ -239,9 +239,9 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the patterns of the keys that an app version uses. Only matching keys are checked.
-    /// Other keys are not lost: they stay in their partitions and become readable again if a later
-    /// version restores the original partition settings.
+    /// Returns the key patterns that an app version uses. The layout check ignores all other keys.
+    /// Those keys stay in the store and are readable again once the original partition settings are
+    /// restored.
     /// </summary>
     private static List<KeyPattern> UsedKeys(AppManifest manifest) =>
         [

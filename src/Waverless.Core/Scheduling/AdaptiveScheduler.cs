@@ -4,13 +4,13 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Selects the node with the lowest expected response time. This time includes waiting, a cold start,
-/// the transfer of the payload, and remote access to the app's data.
+/// Selects the node with the lowest expected response time. The estimate includes queueing, a cold
+/// start, the payload transfer, and remote data access.
 /// </summary>
 /// <remarks>
-/// The load reports of nodes are always slightly out of date, so the scheduler also counts the work
-/// that it has sent recently. A report has more weight if the node's queue is long. Each stateless app
-/// prefers the nodes in its own order, so that only a few nodes keep the app warm.
+/// Load reports are always slightly out of date, so the scheduler also counts the work that it has
+/// sent recently. The longer a node's queue, the more weight its report has. Each stateless app has
+/// its own order of preferred nodes, so that the app stays warm on only a few nodes.
 /// </remarks>
 internal sealed class AdaptiveScheduler(
     SeededSequence random,
@@ -50,9 +50,9 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Selects the node with the lowest cost: the expected response time plus a penalty for the node's rank
-    /// in the app's order of preference. Checks the caller's node first, then the nodes in that order.
-    /// Stops when no remaining node can have a lower cost.
+    /// Selects the node with the lowest cost. The cost is the expected response time plus a penalty
+    /// for nodes that the app prefers less. Checks the caller's node first, then the others in order
+    /// of preference, until no remaining node can cost less.
     /// </summary>
     private int InOrder(
         in PlacementEstimate estimate,
@@ -198,9 +198,8 @@ internal sealed class OrderCache
 }
 
 /// <summary>
-/// Records the apps whose invocations a scheduler has sent to each node since that node's last load
-/// report. These apps are already warm on the node or will be soon, although the node has not
-/// reported them yet. If an entry is overwritten, the only effect is one more cold start. Thread-safe
+/// Records which apps a scheduler has called on each node since the node's last load report. These
+/// apps count as warm on that node. Losing an entry costs at most one extra cold start. Thread-safe
 /// without locks.
 /// </summary>
 internal sealed class RecentStarts

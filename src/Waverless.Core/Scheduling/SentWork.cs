@@ -3,11 +3,13 @@ using Waverless.Cluster;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Estimates the unfinished work that a scheduler has sent to each node. Unlike the nodes' load
-/// reports, the estimate is always current. Each node has a leaky bucket, which drains as fast as the
-/// node completes this scheduler's work. Nodes whose ids are equal modulo <see cref="NodesMax"/>
-/// share a bucket. Thread-safe without locks.
+/// Estimates the unfinished work that a scheduler has sent to each node. Unlike load reports, the
+/// estimate is always current. Thread-safe without locks.
 /// </summary>
+/// <remarks>
+/// Each node has a leaky bucket that drains as the node completes the work. Nodes whose ids are equal
+/// modulo <see cref="NodesMax"/> share a bucket.
+/// </remarks>
 internal sealed class SentWork
 {
     /// <summary>Number of buckets, and therefore of nodes that can be distinguished.</summary>

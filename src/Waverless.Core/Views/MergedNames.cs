@@ -4,8 +4,8 @@ using Waverless.Cluster;
 namespace Waverless.Views;
 
 /// <summary>
-/// Merges lists of items that exist on all nodes, such as apps. The result has one item per name,
-/// sorted by name. The next page starts after the last name.
+/// Merges the nodes' lists of named items, such as apps. The result has one item per name and is
+/// sorted by name. The last name of a page is the cursor for the next page.
 /// </summary>
 /// <param name="list">The name of the list property in the results.</param>
 /// <param name="name">The property that contains an item's name.</param>

@@ -1,8 +1,8 @@
 namespace Waverless.Workflows;
 
 /// <summary>
-/// Thrown in the code of a workflow if a step, a call or a child workflow failed and will not be retried. A
-/// step that throws this exception itself is not retried.
+/// Thrown in a workflow when a step, a call or a child workflow has failed and will not be retried. A
+/// step can also throw this exception to fail without retries.
 /// </summary>
 public sealed class StepFailedException : Exception
 {

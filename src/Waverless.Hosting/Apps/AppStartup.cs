@@ -6,9 +6,9 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Deploys apps when the node starts: the host's own apps, which come from its code or folders, and
-/// apps that were uploaded at run time. If an app exists in both forms, the uploaded version is used
-/// until the host provides a different version of the app.
+/// Deploys the host's own apps and the uploaded apps when the node starts. The host's own apps come
+/// from its code or folders. An uploaded version overrides the host's version until the host's
+/// version changes.
 /// </summary>
 internal sealed class AppStartup(
     AppSources sources,
@@ -160,8 +160,8 @@ internal sealed class AppStartup(
     }
 
     /// <summary>
-    /// Returns whether a content hash identifies the app version that the host itself provides, as
-    /// opposed to an uploaded version. A null hash matches if the host provides no version of the app.
+    /// Returns whether a content hash belongs to the host's own version of an app. A null hash
+    /// matches if the host does not provide the app.
     /// </summary>
     private bool IsOwn(string app, string? hash) =>
         OwnHashOf(app) == hash

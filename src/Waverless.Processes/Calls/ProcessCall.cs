@@ -61,8 +61,8 @@ internal sealed class ProcessCall(
     }
 
     /// <summary>
-    /// Notifies the connection that the code that awaited the answer has resumed. Has no effect
-    /// before the answer has arrived or if this method was already called.
+    /// Notifies the connection that the caller has resumed after awaiting <see cref="Answer"/>. Only
+    /// the first call after the answer arrives has an effect.
     /// </summary>
     public void GoOn()
     {

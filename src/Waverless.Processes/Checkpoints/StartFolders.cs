@@ -3,11 +3,12 @@ using Waverless.Processes.Packages;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Manages the folders with files for fast starts, <c>ROOT/APP/starts-KEY</c>. A folder that is in
-/// use when the node stops or crashes is reused after the node restarts. Folders of replaced versions
-/// are deleted. If the unused folders exceed the size limit, the least recently used ones are
-/// deleted. Thread-safe.
+/// Manages the folders <c>ROOT/APP/starts-KEY</c>, whose files speed up process starts. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Folders are reused after a node restart or crash. Folders of replaced app versions are deleted. If
+/// unused folders exceed <paramref name="bytesMax"/>, the least recently used ones are deleted.
+/// </remarks>
 /// <param name="root">Folder that contains the folders of all apps.</param>
 /// <param name="bytesMax">
 /// Maximum total size in bytes of the folders that no loaded version uses.
@@ -20,8 +21,8 @@ internal sealed class StartFolders(string root, long bytesMax, TimeProvider time
     private readonly HashSet<string> _used = [];
 
     /// <summary>
-    /// Returns the folder of an app version, with the files from earlier runs of the node. If a
-    /// loaded copy of the same version already uses that folder, returns a new, empty folder instead.
+    /// Returns the folder of an app version, including any files from before the last node restart.
+    /// Returns a new, empty folder if the version's folder is already in use.
     /// </summary>
     /// <param name="app">Name of the app.</param>
     /// <param name="key">

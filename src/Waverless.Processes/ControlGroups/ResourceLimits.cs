@@ -9,9 +9,9 @@ namespace Waverless.Processes.ControlGroups;
 internal sealed record ResourceLimits(long? MemoryBytes, int Tasks, double Cpus = 0)
 {
     /// <summary>
-    /// Returns the limits of an app. The memory limit is the largest <c>limits: memory</c> of its
-    /// functions, because they share a process. Functions with the default memory limit are ignored,
-    /// because that limit is meant for WebAssembly and too low for the runtimes of most languages.
+    /// Returns the resource limits of an app's process. The memory limit is the largest <c>limits:
+    /// memory</c> of the app's functions. The default value of that setting is ignored, because it
+    /// suits WebAssembly but is too low for most language runtimes.
     /// </summary>
     public static ResourceLimits Of(AppManifest manifest, ProcessOptions options)
     {

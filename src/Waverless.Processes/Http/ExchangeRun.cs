@@ -62,9 +62,8 @@ internal sealed class ExchangeRun : IDisposable
     }
 
     /// <summary>
-    /// Called when the response starts. The function's timeout no longer applies to the response from
-    /// then on. A streamed response may continue while the app version is in service. Once the version
-    /// is retired, the response must end within the function's timeout.
+    /// Called when the response starts. Lifts the function's timeout, so that a streamed response can
+    /// continue. The timeout starts again if the app version is retired.
     /// </summary>
     private void Answering()
     {

@@ -33,8 +33,8 @@ internal sealed class LogEntry(
     public bool IsOfFunction { get; init; }
 
     /// <summary>
-    /// Whether an attempt to store the entry has ended without a response from the database. If true,
-    /// the entry may already be in the log, even if another node now owns the partition.
+    /// Whether an attempt to store the entry got no response from the database. If true, the entry
+    /// may be in the log, even if this node has since lost the partition.
     /// </summary>
     public bool MayBeStored { get; set; }
 

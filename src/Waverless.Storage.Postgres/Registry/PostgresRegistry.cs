@@ -14,9 +14,9 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
         IAsyncDisposable
 {
     /// <summary>
-    /// If the database has not answered a renewal of the node's registration within this time, the
-    /// renewal is repeated on another connection. The first attempt is not cancelled, because the
-    /// primary server may only be waiting for a standby to confirm the write.
+    /// Time after which an unanswered renewal of the node's registration is retried on another
+    /// connection. The first attempt keeps running, because the primary server may only be waiting
+    /// for a standby.
     /// </summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 

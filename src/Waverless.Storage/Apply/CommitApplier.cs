@@ -98,9 +98,8 @@ internal sealed class CommitApplier
 
         if (_batch.Count == records && IsErasure(commit))
         {
-            // The commit only erases past values of a key, and there was nothing to erase. Do not
-            // assign a revision, because a revision adds a record to the change log and pushes out an
-            // older one.
+            // The commit asked only to erase a key's history, and there was nothing to erase. Do not
+            // assign a revision, because each revision pushes an older record out of the change log.
             return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
         }
 
@@ -283,12 +282,11 @@ internal sealed class CommitApplier
         }
     }
 
-    /// <summary>
-    /// Deletes an expired key and removes the key's entry from the deadline list. If the key now has
-    /// a different revision than <paramref name="o"/> specifies, the key is kept. Its entry is then
-    /// kept too if the deadline is unchanged. If <paramref name="o"/> specifies revision 0, the entry
-    /// is always removed and the key is always kept.
-    /// </summary>
+    /// <summary>Deletes an expired key and its entry in the deadline list.</summary>
+    /// <remarks>
+    /// A key that has been rewritten since the revision in <paramref name="o"/> is kept. Its entry is
+    /// also kept if the deadline is the same. Revision 0 removes only the entry.
+    /// </remarks>
     private void Expire(in CommitOperation o)
     {
         var stored = _old.TryGet(o.Area, o.Key, out var found);
@@ -388,9 +386,8 @@ internal sealed class CommitApplier
     }
 
     /// <summary>
-    /// Returns whether an event may be stored. An event that uses deduplication may be stored only if
-    /// its deduplication record does not exist yet, and this method then writes the record. Other
-    /// events may always be stored.
+    /// Returns false if an event is a duplicate. Writes the deduplication record for the first
+    /// occurrence. Always returns true for events that do not use deduplication.
     /// </summary>
     private bool IsFirst(in CommitOperation o, ulong revision, int ordinal)
     {

@@ -76,9 +76,8 @@ internal sealed class ChangeFeed(EngineContext context, Partition partition)
         var last = partition.Progress.Last;
         using var log = KeyspaceScan.OpenChangeLog(context.Keyspace, partition.Keys, after);
 
-        // Check for trimming only after the log's snapshot is open. Trimming raises Progress.Floor
-        // before it deletes the records up to that revision. So if the check passes, the snapshot
-        // contains all records after the requested revision.
+        // Open the change log's snapshot before this check. Trimming raises Progress.Floor before it
+        // deletes records, so a passed check guarantees that the snapshot has all requested records.
         if (after < partition.Progress.Floor)
         {
             throw new StorageException(

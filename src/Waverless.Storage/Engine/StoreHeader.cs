@@ -11,11 +11,13 @@ namespace Waverless.Storage.Engine;
 internal static class StoreHeader
 {
     /// <summary>
-    /// Format that this version writes, and the newest format that it can read. Format 2 added
-    /// deadlines of values and internal records of the platform. Format 3 added counts of timers
-    /// and delayed messages, which are computed when an older partition is opened. Since format 4,
-    /// the change log records which invocation made a commit. Data of older formats stays valid.
+    /// Storage format that this release writes. This release also reads all older formats.
     /// </summary>
+    /// <remarks>
+    /// Format 2 added value deadlines and system records. Format 3 added counts of timers and delayed
+    /// messages. These counts are computed when an older partition is opened. Format 4 added the
+    /// committing invocation to the change log.
+    /// </remarks>
     public const uint FormatVersion = 4;
 
     private const byte HeaderName = 0;

@@ -4,11 +4,14 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Keyspaces;
 
 /// <summary>
-/// Decides which reads can skip RocksDB's check for range deletions. Skipping saves about 0.1 µs per
-/// read. Range deletions remove only change log records, records of accepted events, and whole
-/// partitions. They can therefore cover a partition's values or events only if a deleted partition
-/// had the same partition number.
+/// Decides which reads can skip RocksDB's check for range deletions, which saves about 0.1 µs per
+/// read.
 /// </summary>
+/// <remarks>
+/// The store uses range deletions only for change log records, records of accepted events, and whole
+/// partitions. Values and events are therefore affected only if their partition reuses the number of
+/// a deleted partition.
+/// </remarks>
 internal static class RangeDeletions
 {
     /// <summary>

@@ -6,9 +6,9 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Logs;
 
 /// <summary>
-/// Queues the commits of one partition that are applied to the local copy of the data but not yet confirmed
-/// by the shared log. The queue sends one log entry at a time. Commits that arrive meanwhile are applied at
-/// once and form the next entry. Normal reads do not see unconfirmed commits.
+/// Queues a partition's commits until the shared log confirms them. Queued commits are already
+/// applied locally, but normal reads do not see them. The queue sends one log entry at a time and
+/// collects new commits for the next entry.
 /// </summary>
 /// <remarks>
 /// The partition's sequencer serializes the calls that add commits. All other members are
@@ -226,9 +226,9 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Reports the events of a commit group before the log has confirmed the group. If the group does
-    /// not allow early reporting, or if earlier groups have not reported their events yet, the events
-    /// are reported after the confirmation instead.
+    /// Reports the events of a commit group early, before the log confirms the group. Defers the
+    /// report until the confirmation if the group forbids early reporting or an earlier group is
+    /// unreported.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {

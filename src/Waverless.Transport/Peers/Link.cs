@@ -12,8 +12,8 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport.Peers;
 
 /// <summary>
-/// Client side of a connection to one node: channels for requests, one channel for one-way
-/// messages, and streams. All of them end together. Thread-safe.
+/// Client side of a connection to one node. The connection carries request channels, one channel for
+/// one-way messages, and streams. Closing the connection closes all of them. Thread-safe.
 /// </summary>
 [SuppressMessage(
     "Design",
@@ -337,8 +337,8 @@ internal sealed class Link
         );
 
     /// <summary>
-    /// Returns the first request channel that is not full. As a result, small messages are sent
-    /// together in one write and do not wait behind large messages.
+    /// Returns the first request channel that is not full. This choice batches small messages on one
+    /// channel and keeps them from waiting behind large messages.
     /// </summary>
     private RequestLane Lane()
     {
@@ -448,9 +448,8 @@ internal sealed class Link
                     e.Message,
                     e
                 ),
-                // The other node checks this node's certificate last, after the TLS handshake has
-                // completed here. If it rejects the certificate, it closes the connection without a
-                // response.
+                // The remote node checks this node's certificate after this side has completed the
+                // TLS handshake. A rejected certificate therefore looks like a lost connection.
                 _ when _lanes.Length == 0 && IsLost(e) => new WireException(
                     TransportErrorCode.NotTrusted,
                     "the node closed the connection without a reply: it does not trust this "

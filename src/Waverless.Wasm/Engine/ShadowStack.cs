@@ -2,13 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace Waverless.Wasm.Engine;
 
-/// <summary>
-/// Detects whether Windows enforces hardware shadow stacks in this process. Wasmtime switches the
-/// stack when it handles a trap signal, and Windows ends a process that does so while shadow stacks
-/// are enforced. In this case, the engine is configured without trap signals and checks each memory
-/// access instead. A host can disable shadow stacks with <c>CETCompat</c> = <c>false</c> in its
-/// project file.
-/// </summary>
+/// <summary>Detects whether Windows enforces hardware shadow stacks in this process.</summary>
+/// <remarks>
+/// With shadow stacks, Windows terminates the process when Wasmtime switches stacks to handle a trap
+/// signal. The engine then uses explicit bounds checks instead of signals. To disable shadow stacks,
+/// set <c>CETCompat</c> to <c>false</c> in the host's project file.
+/// </remarks>
 internal static partial class ShadowStack
 {
     private const int UserShadowStackPolicy = 15;

@@ -5,9 +5,9 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Engine;
 
 /// <summary>
-/// The Wasmtime engine that all hosts in the process share. It is reference-counted, and the last
-/// release frees its address space. Modules and stores hold their own references to the native data
-/// that they need.
+/// The Wasmtime engine that all hosts in the process share. The engine is reference-counted.
+/// Releasing the last reference frees its address space. Modules and stores keep their own native
+/// data alive.
 /// </summary>
 internal sealed class WasmEngine
 {

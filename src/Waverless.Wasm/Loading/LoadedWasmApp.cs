@@ -320,8 +320,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
             return true;
         }
 
-        // The main function may fail because it expects arguments. The other exports may work
-        // without it, so they run in a new instance in which the main function was not called.
+        // The main function may have failed only because it expects arguments. Create a new instance
+        // without calling main, so that the other exports can still run.
         if (_binding.Initializer != ModuleInspector.StartExport || !guest.TryBeginAgain(failure))
         {
             return false;

@@ -13,9 +13,8 @@ internal static class WasmBinary
     private static ReadOnlySpan<byte> ComponentLayer => [1, 0];
 
     /// <summary>
-    /// Returns the reason why the bytes are not a core module. Null if they start with the header
-    /// of one. This check rejects other formats, such as ELF files and text, before any other code
-    /// processes them.
+    /// Checks that the bytes start with the header of a WebAssembly core module. Returns an error
+    /// message, or null if the header is valid. Call this method before other code parses the bytes.
     /// </summary>
     internal static string? Refuse(ReadOnlySpan<byte> bytes)
     {

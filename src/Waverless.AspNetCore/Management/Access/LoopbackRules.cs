@@ -5,8 +5,8 @@ using Waverless.AspNetCore.Problems;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Prevents web pages from using the management routes of this machine. A page can post a form to
-/// localhost without permission, and can resolve its own host name to 127.0.0.1.
+/// Protects the management routes on localhost from malicious web pages. A page could otherwise reach
+/// the routes by posting a form or through DNS rebinding.
 /// </summary>
 internal static class LoopbackRules
 {

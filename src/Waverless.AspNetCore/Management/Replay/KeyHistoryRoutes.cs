@@ -13,9 +13,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Routes for the history of a key: its changes, its value at an earlier time, and undo, which
-/// writes the previous value in a new commit. The history reaches as far back as the partition's
-/// change log.
+/// Routes that list the changes to a key, read a past value, and undo a change. An undo writes the
+/// previous value in a new commit. The history is limited to the partition's change log.
 /// </summary>
 internal sealed class KeyHistoryRoutes(NodeAccess node)
 {
@@ -198,8 +197,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var batch = new KvBatch();
         if (now.State == PastState.Absent)
         {
-            // Requiring that the key is absent is not enough, because the key may have been written
-            // and deleted again since it was read. Require that the key has not changed at all.
+            // Require that the key has not changed since it was read. A check that the key is still
+            // absent would miss a write followed by a delete.
             byte[] next = [.. place.Key.Span, 0];
             var since = Math.Max(now.Seen, now.Number);
             batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);

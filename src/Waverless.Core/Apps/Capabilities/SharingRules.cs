@@ -17,9 +17,9 @@ internal static class SharingRules
         owner is null ? [] : [.. owner.Shares.Where(share => share.App == user)];
 
     /// <summary>
-    /// Rejects an app that requests keys which another deployed app does not share. If the other
-    /// app changes later, the app stays deployed, because access is also checked whenever a
-    /// function uses a key.
+    /// Rejects an app that requests another deployed app's keys if those keys are not shared. Access
+    /// is checked again on each use of a key, so later changes to the other app do not undeploy this
+    /// app.
     /// </summary>
     /// <exception cref="AppRejectedException">
     /// Requested keys are not shared. The exception gives a reason for each pattern.

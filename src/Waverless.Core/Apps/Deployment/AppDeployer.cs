@@ -115,8 +115,8 @@ internal sealed class AppDeployer(
     }
 
     /// <summary>
-    /// Checks whether a version can run on this node. The loaded version is kept for
-    /// <see cref="DeployAsync"/> until another version of the app is tried.
+    /// Checks whether a version can run on this node. The version stays loaded for
+    /// <see cref="DeployAsync"/> until another version of the app is checked.
     /// </summary>
     /// <param name="version">Version to check.</param>
     /// <param name="mustStart">

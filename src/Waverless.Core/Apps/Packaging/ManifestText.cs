@@ -7,11 +7,12 @@ namespace Waverless.Apps.Packaging;
 /// Formats a manifest as text for the package hash. Settings appear in a fixed order, one per line.
 /// </summary>
 /// <remarks>
-/// Existing packages must keep their hash. Settings that were added in newer releases are therefore
-/// included only if they are set, and these settings are never included: <c>idempotent</c>,
-/// <c>retry</c>, <c>batch</c>, <c>history</c>, <c>quota</c>, <c>scheduler</c> and <c>answer</c>.
-/// Changing one of them still changes the hash of an app with a manifest file, because the hash
-/// includes that file. It does not change the hash of an app that consists of .NET delegates.
+/// Existing packages must keep their hash, so newer settings are included only if they are set.
+/// <para>
+/// The text never includes <c>idempotent</c>, <c>retry</c>, <c>batch</c>, <c>history</c>,
+/// <c>quota</c>, <c>scheduler</c> or <c>answer</c>. These settings affect the hash only if the app
+/// has a manifest file, which is also hashed.
+/// </para>
 /// </remarks>
 internal static class ManifestText
 {

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 
 namespace Waverless.Apps;
 
-/// <summary>
-/// Determines the partition of an app's keys. The manifest selects one placeholder of a key
-/// pattern, and the hash of that placeholder's value determines the partition. Keys that match no
-/// such pattern are in partition 0. The result must never change for a given manifest, because
-/// stored data depends on it. Immutable. Does not allocate.
-/// </summary>
+/// <summary>Maps an app's keys to partitions. Immutable. Does not allocate.</summary>
+/// <remarks>
+/// The partition is computed from a hash of the key placeholder that the manifest selects. Keys
+/// without such a placeholder are in partition 0. Stored data depends on this mapping, so it must
+/// never change for a given manifest.
+/// </remarks>
 internal sealed class KeyPartitioner
 {
     private readonly ImmutableArray<PartitionRule> _rules;

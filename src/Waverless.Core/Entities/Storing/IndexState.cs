@@ -4,11 +4,12 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Stored record that lists the indexes of an entity type, both complete ones and those being built.
-/// Every commit that changes an entity requires the record to be unchanged. If the writing program does
-/// not declare a listed index, the commit also removes that index from the record, because the program
-/// cannot keep the index up to date.
+/// Stored record that lists the indexes of an entity type, including indexes that are being built.
 /// </summary>
+/// <remarks>
+/// An entity write commits only if this record is unchanged. The write also removes from the record
+/// any index that the app does not declare, because the app cannot keep that index up to date.
+/// </remarks>
 /// <param name="Revision">Revision of the record. Null if it does not exist.</param>
 /// <param name="Names">Names of the indexes. Those that are being built begin with <c>?</c>.</param>
 internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)

@@ -12,9 +12,8 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     // Events whose end was reported before their creation. Always empty on a single node.
     private readonly HashSet<EventId> _endedEarly = [];
 
-    // Ids of events that were already counted as ended. An event can run again after its partition
-    // has moved, but must be counted only once. To limit memory use, only two sets are kept: when
-    // _ended is full, it becomes _endedBefore, and _ended starts empty.
+    // Ids of ended events. They prevent an event from being counted twice if it runs again after a
+    // partition move. To limit memory use, _ended replaces _endedBefore when _ended is full.
     private HashSet<EventId> _ended = [];
     private HashSet<EventId> _endedBefore = [];
     private readonly TaskCompletionSource _answered = new(

@@ -1,10 +1,12 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// Class of the failure that ended an attempt. Retry policies and dead-letter queries refer to
-/// these classes. The values are part of the disk format. Overload, a full queue, a full or failing
-/// disk and a stopping node have no class, because they do not count as attempts.
+/// The kind of failure that ended an attempt. Used by retry policies and dead-letter queries.
 /// </summary>
+/// <remarks>
+/// The values are part of the disk format. An attempt does not count if it fails because of overload,
+/// a full queue, a full or failing disk, or a stopping node. These failures have no value.
+/// </remarks>
 public enum ErrorClass : byte
 {
     /// <summary>An error of a class that this version does not support.</summary>

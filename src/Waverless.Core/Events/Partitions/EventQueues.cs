@@ -231,9 +231,8 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     }
 
     /// <summary>
-    /// Reports that a partition skipped an incoming event as a duplicate, so that no caller keeps
-    /// waiting for that event. The partition had already accepted the same event before a restart, or
-    /// another event with the same idempotency key.
+    /// Reports that a partition skipped a duplicate event, so that callers stop waiting for the
+    /// event. Duplicates come from redelivery after a restart or from a repeated idempotency key.
     /// </summary>
     private void Dropped(in CommitOperation operation)
     {

@@ -14,8 +14,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     private const int PageMax = 256;
 
     /// <summary>
-    /// Size in bytes at which a commit to the target partition is full. If a page that is read from
-    /// the outbox exceeds this size, the next page is read with fewer events.
+    /// Target size in bytes of a commit that delivers events. Also limits outbox reads: after a page
+    /// exceeds this size, the next page has fewer events.
     /// </summary>
     private const int CommitBytesMax = 4 * 1024 * 1024;
 

@@ -49,9 +49,8 @@ internal sealed class PartitionInbox : IDisposable
     public bool IsQuiet => _lanes.Values.All(lane => lane.IsQuiet);
 
     /// <summary>
-    /// Events with this or a higher revision number are added to the backlog count when they are
-    /// committed. Older events, which usually date from before a restart, are added when a lane loads
-    /// them into memory.
+    /// First revision whose events are added to the backlog count at commit time. Older events, such
+    /// as those from before a restart, are counted when they are loaded into memory.
     /// </summary>
     public ulong FirstLiveRevision => Volatile.Read(ref _firstLiveRevision);
 
@@ -182,9 +181,8 @@ internal sealed class PartitionInbox : IDisposable
         {
             try
             {
-                // The buffer may be empty, because another commit can take the completed events
-                // first. Continue the loop in that case too: events that complete during this flush
-                // do not start another flush.
+                // Another commit may have emptied the completion buffer. The loop must still
+                // continue, because events that complete during this flush do not start a new flush.
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {
@@ -223,9 +221,9 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Starts to commit the pending event completions. If a separate commit is expensive, waits
-    /// briefly so that another commit can include the completions. A timer ends this wait, even if
-    /// other events are still running.
+    /// Starts committing the pending event completions. If the store syncs commits to disk, first
+    /// waits briefly so that another commit can include the completions. Running events do not
+    /// extend the wait.
     /// </summary>
     public void StartFlush()
     {
@@ -287,16 +285,16 @@ internal sealed class PartitionInbox : IDisposable
 
     private void DelayOver()
     {
-        // Interlocked.Exchange is a full memory barrier. If another thread added a completion and saw
-        // _isArmed still set, Completions.Count below includes that completion.
+        // Interlocked.Exchange is a full memory barrier. The check below therefore sees every
+        // completion that was added while _isArmed was set.
         Interlocked.Exchange(ref _isArmed, 0);
         if (Completions.Count == 0)
         {
             return;
         }
 
-        // The completed events for which the timer was started may already be part of another commit.
-        // If the buffer now contains newer events, wait for the rest of their delay.
+        // Another commit may have taken the completions that started this timer. Newer completions
+        // must wait until their own delay has elapsed.
         var rest = _parts.CompletionDelay - Completions.Age;
         if (rest > TimeSpan.Zero)
         {

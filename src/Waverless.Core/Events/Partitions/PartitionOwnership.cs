@@ -1,9 +1,8 @@
 namespace Waverless.Events;
 
 /// <summary>
-/// A period in which this node owns a partition and runs its events. Events that started in this
-/// period cannot commit after it has ended, because this or another node may already have restarted
-/// them. Thread-safe.
+/// A period in which this node owns a partition and runs its events. When the period ends, running
+/// events can no longer commit, because the next owner may have restarted them. Thread-safe.
 /// </summary>
 internal sealed class PartitionOwnership : IDisposable
 {

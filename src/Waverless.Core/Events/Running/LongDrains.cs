@@ -2,9 +2,12 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Limits the number of guest threads that long-running functions hold, so that short functions
-/// always have free threads. A drain is a loop that runs the queued events of one function. Drains
-/// that exceed the limit wait for a thread. Thread-safe.
+/// always have free threads. Thread-safe.
 /// </summary>
+/// <remarks>
+/// A drain is a loop that runs the queued events of one function. When <paramref name="max"/>
+/// long-running drains are active, further ones wait.
+/// </remarks>
 internal sealed class LongDrains(int max)
 {
     private readonly Lock _lock = new();

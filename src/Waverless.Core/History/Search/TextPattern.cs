@@ -6,11 +6,10 @@ using System.Text;
 
 namespace Waverless.History;
 
-/// <summary>
-/// Checks whether UTF-8 bytes contain a search string, ignoring case. The bytes are first searched
-/// for the string's longest ASCII substring. They are decoded only if that substring is found or if
-/// the string has no ASCII characters. Immutable.
-/// </summary>
+/// <summary>Searches UTF-8 bytes for a string, ignoring case. Immutable.</summary>
+/// <remarks>
+/// To avoid decoding, the search first rejects bytes that lack the string's longest ASCII substring.
+/// </remarks>
 internal sealed class TextPattern
 {
     private const byte CaseBit = 0x20;

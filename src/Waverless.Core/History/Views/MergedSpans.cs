@@ -5,8 +5,8 @@ using Waverless.Views;
 namespace Waverless.History;
 
 /// <summary>
-/// Merges the spans of a trace from several nodes. Start times are relative to the first span of
-/// the trace, and the parent of a span may be on another node.
+/// Merges the spans of a trace from several nodes. Makes start times relative to the first span, and
+/// links each span to its parent across nodes.
 /// </summary>
 internal sealed class MergedSpans : IViewMerge
 {

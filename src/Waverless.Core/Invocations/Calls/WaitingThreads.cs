@@ -12,9 +12,9 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Records that a guest thread starts to wait for a function that is at its concurrency limit.
-    /// Returns false if the wait would cause a deadlock: all guest threads would be waiting for
-    /// functions, and one of those functions needs a free thread to finish a call.
+    /// Records that a guest thread is waiting for a function at its concurrency limit. Returns false
+    /// if the wait would deadlock by blocking the last guest thread while an awaited function needs a
+    /// thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// The key that triggered an invocation, or the key of the current event in a batch. The function
-/// can always read this key. If the function deletes the key, only the revision that the function
-/// has read is deleted, so that a newer value is never lost before it is processed.
+/// The key that triggered an invocation, or the key of the current event in a batch. The function can
+/// always read this key. Deleting the key removes only the revision that the function has read, so an
+/// unprocessed newer value is not lost.
 /// </summary>
 internal struct TriggerKey(EventRecord? cause, EventId id)
 {
@@ -52,9 +52,9 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     }
 
     /// <summary>
-    /// Makes each delete of the triggering key conditional on the key's revision. Returns the commit
-    /// unchanged if it does not delete that key. A delete after a write in the same commit stays
-    /// unconditional, because it removes only the function's own value.
+    /// Adds a revision condition to each delete of the triggering key. A delete that follows the
+    /// function's own write in the same commit gets no condition. Returns the commit unchanged if it
+    /// does not delete the key.
     /// </summary>
     /// <param name="commit">A batch of writes that the function has submitted.</param>
     /// <param name="isOneCommit">

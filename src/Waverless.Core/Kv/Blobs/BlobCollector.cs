@@ -6,10 +6,13 @@ using Waverless.Diagnostics;
 namespace Waverless.Kv;
 
 /// <summary>
-/// Deletes blobs that no key refers to, for example after a crash or after their key was
-/// overwritten, deleted or expired. Checks a partition when the node starts and when a key that may
-/// have a blob was written. Only one check per partition runs at a time.
+/// Deletes blobs that no key refers to. Such blobs remain after a crash, or when a key is
+/// overwritten, is deleted or expires.
 /// </summary>
+/// <remarks>
+/// A partition is checked at node startup and after each write to a key that may have a blob. Only
+/// one check per partition runs at a time.
+/// </remarks>
 internal sealed class BlobCollector : IDisposable
 {
     private const int ChunksPerCommit = 64;
@@ -26,8 +29,8 @@ internal sealed class BlobCollector : IDisposable
     // during a check causes another check.
     private readonly ConcurrentDictionary<PartitionId, int> _states = new();
 
-    // Partitions that this node has just opened or taken over. Other nodes may be writing blobs to
-    // these partitions, and this node has not granted leases for those blobs yet.
+    // Partitions that this node has just opened or taken over. Their blobs have no leases yet,
+    // although other nodes may still be writing them.
     private readonly ConcurrentDictionary<PartitionId, bool> _arrived = new();
 
     /// <param name="engine">The store.</param>

@@ -1,10 +1,10 @@
 namespace Waverless.Kv;
 
-/// <summary>
-/// Tracks which keys may have blobs. A write to a tracked key starts the garbage collection of unused
-/// blobs. An unused blob that is not tracked is deleted by the partition's next collection, at the
-/// latest after the node restarts. Thread-safe.
-/// </summary>
+/// <summary>Tracks which keys may have blobs. Thread-safe.</summary>
+/// <remarks>
+/// Writing a tracked key starts a garbage collection of the partition's blobs. Unused blobs of
+/// untracked keys remain until the next collection, which runs at the latest when the node restarts.
+/// </remarks>
 internal sealed class BlobOwners
 {
     /// <summary>Maximum number of tracked blobs, which limits the memory use.</summary>

@@ -15,8 +15,8 @@ internal static class LoadLimits
     public const int UnchangedMax = 8;
 
     /// <summary>
-    /// Maximum cluster size at which nodes report after each measurement. In larger clusters, nodes
-    /// report less often, so that the total number of reports does not grow.
+    /// Largest cluster in which nodes send a load report after every measurement. In larger clusters,
+    /// nodes report less often to limit the total number of reports.
     /// </summary>
     public const int NodesPerPulse = 25;
 

@@ -35,8 +35,8 @@ internal sealed partial class WorkflowRun(
     private string? _undoing;
     private long _undoneFromBytes;
 
-    // Step numbers from which Undone is computed. _lastBegun is the most recently started step.
-    // _firstUndone is the last step that started before the first compensation was added.
+    // Bounds of the Undone range. _lastBegun is the number of the most recently started step.
+    // _firstUndone is the value of _lastBegun when the first compensation was added.
     private long _lastBegun;
     private long? _firstUndone;
 
@@ -44,9 +44,8 @@ internal sealed partial class WorkflowRun(
     public StepRange? Undone { get; private set; }
 
     /// <summary>
-    /// Lower bound for the timestamps of new steps, in Unix milliseconds. Without this bound, a new
-    /// step would get the time of the workflow's last input, which can be days ago if a failed
-    /// workflow is retried.
+    /// Earliest timestamp for new steps, in Unix milliseconds. New steps normally get the time of the
+    /// workflow's last input, which can be days old when a failed workflow is retried.
     /// </summary>
     public long EarliestMs { get; set; }
 
@@ -347,8 +346,8 @@ internal sealed partial class WorkflowRun(
     }
 
     /// <summary>
-    /// Resumes the code that awaits a step. The synchronization context is cleared during the call, so that
-    /// code that uses <c>ConfigureAwait(false)</c> also resumes on this thread and not on the thread pool.
+    /// Resumes the code that awaits a step. Clears the synchronization context first. Otherwise, code
+    /// that uses <c>ConfigureAwait(false)</c> would resume on the thread pool.
     /// </summary>
     private void Continue(Action end)
     {
@@ -407,9 +406,8 @@ internal sealed partial class WorkflowRun(
             : $"{failure.GetType().Name}: {failure.Message}";
 
     /// <summary>
-    /// Returns the step that receives an event with the given name. If several steps wait for the
-    /// event, the newest is chosen, because the code may have abandoned older ones with
-    /// <c>Task.WhenAny</c>. Among steps that began together, the first is chosen.
+    /// Returns the newest step that is waiting for the named event. The workflow may have abandoned
+    /// older steps with <c>Task.WhenAny</c>. If several steps began together, returns the first.
     /// </summary>
     private OpenStep? WaitFor(string name) =>
         _open

@@ -84,9 +84,8 @@ internal static class PayloadJson
     }
 
     /// <summary>
-    /// Returns a description of the error and its position. The exception's own message is not
-    /// used, because external callers see this text and a custom converter may have written the
-    /// message.
+    /// Describes a JSON error and its position for external callers. Omits the exception message,
+    /// because a custom converter may have put internal details in it.
     /// </summary>
     private static string Describe(JsonException failure, JsonTypeInfo type)
     {

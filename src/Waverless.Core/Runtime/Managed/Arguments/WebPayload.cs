@@ -77,10 +77,10 @@ internal static class WebPayload
     }
 
     /// <summary>
-    /// Returns the argument for a <c>string</c> parameter. If an HTTP request has the query parameter
-    /// <paramref name="name"/>, returns its value. Otherwise, returns the payload as text, which is the
-    /// whole query string if the request has a query string instead of a body. A JSON string is decoded
-    /// first, but only if the payload is marked as JSON.
+    /// Returns the argument for a <c>string</c> parameter: the HTTP query parameter
+    /// <paramref name="name"/> if present, otherwise the payload as text. If the payload is marked as
+    /// JSON and contains a JSON string, the string is decoded. The payload of a request without a
+    /// body is its query string.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// The payload is not valid text in the charset of the request.
@@ -110,8 +110,8 @@ internal static class WebPayload
             : null;
 
     /// <summary>
-    /// Returns whether an HTTP request has an empty payload, or only a query string with
-    /// <c>name=value</c> pairs. In both cases, the payload as a whole is not a value for a parameter.
+    /// Returns whether an HTTP request has no payload to bind to a parameter. True if the payload is
+    /// empty or is a query string of <c>name=value</c> pairs.
     /// </summary>
     public static bool IsAbsent(FunctionContext context) =>
         IsRequest(context)
