@@ -11,8 +11,8 @@ using Waverless.Hosting.Cluster;
 namespace Waverless.AspNetCore;
 
 /// <summary>
-/// Sets the HTTP address of a node in a cluster from the cluster file, unless the host configures
-/// one. The default port is the node's cluster port plus one.
+/// Configures the HTTP address of a cluster node from the cluster file. An address that the host
+/// has configured takes precedence. The default HTTP port is the cluster port plus one.
 /// </summary>
 internal static class NodeUrls
 {

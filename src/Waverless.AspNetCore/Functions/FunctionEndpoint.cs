@@ -172,8 +172,8 @@ internal sealed class FunctionEndpoint(
     }
 
     /// <summary>
-    /// Reads the rest of a short request body, and then starts the call. A streamed body would need its
-    /// own connection if the call runs on another node, and could not be sent again if that node fails.
+    /// Buffers a short request body and then starts the call. Unlike a stream, a buffered body can
+    /// be forwarded without its own connection and resent after a node failure.
     /// </summary>
     private async Task ReceiveAndRunAsync(
         HttpContext context,

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Cli.Terminals;
 
 /// <summary>
-/// Standard output connected to another program, which may stop reading early, as 'head' does. The
-/// .NET console ignores a closed pipe, so a command that runs until it is stopped would never end.
+/// Standard output that detects when the reading program, such as <c>head</c>, closes the pipe. The
+/// .NET console ignores a closed pipe, so a streaming command would otherwise never exit.
 /// </summary>
 /// <param name="pipe">The pipe to the other program.</param>
 internal sealed class PipedOutput(Stream pipe) : Stream

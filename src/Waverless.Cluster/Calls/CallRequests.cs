@@ -106,9 +106,8 @@ internal sealed class CallRequests(
     }
 
     /// <summary>
-    /// Prevents the requested app version from being unloaded, so that the call runs in this version
-    /// even if another version is deployed in the meantime. Returns false if this node does not run
-    /// the requested version.
+    /// Keeps the requested app version loaded for the duration of the call, even if a new version
+    /// is deployed. Returns false if this node is not running the requested version.
     /// </summary>
     /// <param name="wire">The call.</param>
     /// <param name="app">The deployed version of the app on this node.</param>

@@ -6,12 +6,12 @@ using Waverless.Invocations;
 
 namespace Waverless.Cluster.Calls;
 
-/// <summary>
-/// Selects the node for each call, and forwards calls to other nodes. A function that uses keys,
-/// messages or timers runs on the owner of its partition, unless its affinity forbids that. The
-/// scheduler selects the node for all other functions. A failed call is sent again only if it has
-/// certainly not started, or if running it twice is safe.
-/// </summary>
+/// <summary>Selects the node for each call and forwards the call if necessary.</summary>
+/// <remarks>
+/// A function that uses keys, messages or timers runs on its partition's owner if its affinity
+/// allows. The scheduler places all other functions. A failed call is resent only if it is known
+/// not to have started or is safe to run twice.
+/// </remarks>
 internal sealed class CallRouter(
     NodePicker picker,
     RemoteCalls remote,
@@ -200,9 +200,9 @@ internal sealed class CallRouter(
         other is { } limit && limit < one ? limit : one;
 
     /// <summary>
-    /// Selects the node for an HTTP request that the app's own server answers. Prefers this node if
-    /// the function's affinity allows it. The selected node need not own the function's keys, because
-    /// reads and writes are forwarded to the node that owns each key.
+    /// Selects the node for an HTTP request to an app's own server. Prefers this node if the
+    /// function's affinity allows it. Key ownership does not matter, because reads and writes are
+    /// forwarded to the owner.
     /// </summary>
     private CallPlace PlaceOfExchange(DeployedFunction function, in CallRoute route)
     {
@@ -226,9 +226,9 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // If this node may run the function, a call that was already forwarded runs here. An RPC also
-        // runs here if its function is not bound to a partition, has no scheduler of its own, and has
-        // no calls queued on this node.
+        // Avoid another hop if this node may run the function. This applies to forwarded calls. It
+        // also applies to RPCs if the function has no partition binding, custom scheduler or queued
+        // calls.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

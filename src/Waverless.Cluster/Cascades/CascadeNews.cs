@@ -8,10 +8,13 @@ using Kind = Waverless.Cluster.Messages.Wire.CascadeNews.Types.Item.Types.Kind;
 namespace Waverless.Cluster.Cascades;
 
 /// <summary>
-/// Reports the progress of a cascade (all events that one call has caused) to the node where the
-/// caller waits. Updates are sent in batches. A batch is dropped after <see cref="TriesMax"/> failed
-/// attempts, because a node that has failed has no waiting callers.
+/// Reports the progress of a cascade to the caller's node. A cascade consists of all events that
+/// one call causes.
 /// </summary>
+/// <remarks>
+/// Updates are sent in batches. After <see cref="TriesMax"/> failed attempts, the node is assumed
+/// to be down and the batch is dropped.
+/// </remarks>
 internal sealed class CascadeNews(
     PeerClient peers,
     ulong bootId,

@@ -85,11 +85,13 @@ internal sealed class Prober(
         );
 
     /// <summary>
-    /// Responds to a ping. <paramref name="sender"/> is this node's membership record for the pinging
-    /// node. The record may contradict the ping: it may show that node as not alive, or with a higher
-    /// boot number. In that case, the response includes the record, so that the pinging node can
-    /// refute it.
+    /// Responds to a ping. <paramref name="sender"/> is the local membership record of the pinging
+    /// node.
     /// </summary>
+    /// <remarks>
+    /// If the record marks that node as not alive or has a higher boot number, the response
+    /// includes the record. The pinging node can then refute it.
+    /// </remarks>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(
             ping.From.Profile.Address,
@@ -251,8 +253,8 @@ internal sealed class Prober(
     }
 
     /// <summary>
-    /// Handles a probe that got no response, and marks its target as suspected. If the nodes that
-    /// were asked to probe indirectly sent no reply at all, the local node is probably the slow one.
+    /// Marks the target of an unanswered probe as suspected. Also worsens the local health score if
+    /// the nodes asked to probe indirectly did not reply, because this node may be slow.
     /// </summary>
     private void Fail(TimeSpan now, Probe probe)
     {

@@ -87,9 +87,9 @@ internal sealed class PartitionCopies(MoveParts parts)
     }
 
     /// <summary>
-    /// Returns whether the owner's copy and this node's copy of a partition have the same
-    /// <see cref="Kv.Revision.Incarnation"/>. If this node was restored from a backup, the number
-    /// from before the restore also matches.
+    /// Returns whether two copies of a partition have the same
+    /// <see cref="Kv.Revision.Incarnation"/>. If this node was restored from a backup, its
+    /// incarnation before the restore also counts as a match.
     /// </summary>
     private bool IsSame(uint theirs, uint own) =>
         theirs == 0

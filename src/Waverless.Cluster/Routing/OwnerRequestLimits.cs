@@ -15,8 +15,8 @@ internal static class OwnerRequestLimits
     public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// Maximum time that a request waits for another node to take over the partition of a failed
-    /// node. This time is longer than the cluster needs to remove the failed node.
+    /// Maximum time that a request waits for a failed node's partition to get a new owner. It
+    /// exceeds the time that the cluster needs to remove a failed node.
     /// </summary>
     public static readonly TimeSpan TakeoverMax = TimeSpan.FromSeconds(12);
 

@@ -60,7 +60,7 @@ internal sealed class NodeViews
     }
 
     /// <summary>Reads a value from each selected node, and merges the values.</summary>
-    /// <param name="wanted">Selects the nodes, as in a query. Null for all nodes.</param>
+    /// <param name="wanted">A node id as text. Null or <c>all</c> selects all nodes.</param>
     /// <param name="read">
     /// Reads the value of a node. Throws a <see cref="StorageException"/> if another node does not
     /// respond.

@@ -3,11 +3,13 @@ using System.Numerics;
 namespace Waverless.Binary;
 
 /// <summary>
-/// The buckets of all histograms. There are four buckets per power of two, so the error of a value
-/// is at most one eighth. The buckets must never change, because nodes of different builds combine
-/// their counts. Such logarithmic buckets can be merged without loss (Masson, Rim, Lee, "DDSketch",
-/// VLDB 2019). Each power of two is divided linearly, as in HdrHistogram.
+/// Defines the logarithmic buckets of all histograms. Each power of two is divided into four equal
+/// buckets, so the relative error is at most one eighth.
 /// </summary>
+/// <remarks>
+/// Never change the buckets: nodes with different builds merge their counts. The design follows
+/// HdrHistogram and DDSketch (Masson, Rim and Lee, VLDB 2019).
+/// </remarks>
 internal static class LogBuckets
 {
     /// <summary>Number of buckets. The last one also contains all larger values.</summary>

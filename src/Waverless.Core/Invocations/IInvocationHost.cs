@@ -106,11 +106,15 @@ public interface IInvocationHost
     ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct);
 
     /// <summary>
-    /// Acquires a lock on a key. Waits in order, at most until the deadline. All further commits of
-    /// the invocation require the lock: if it is lost, the invocation ends with
-    /// <see cref="InvocationStatus.LockLost"/>. The lock is renewed while the invocation runs. With
-    /// <c>commit: atomic</c>, the lock is held until the commit, even if it is released earlier.
+    /// Acquires a lock on a key. Requests are granted in order and wait no longer than the
+    /// deadline.
     /// </summary>
+    /// <remarks>
+    /// The lock is renewed while the invocation runs. All later commits of the invocation require
+    /// the lock. If the lock is lost, the invocation ends with
+    /// <see cref="InvocationStatus.LockLost"/>. With <c>commit: atomic</c>, releasing the lock
+    /// takes effect only at the commit.
+    /// </remarks>
     /// <param name="key">
     /// A key that matches a pattern in the manifest: with <c>set</c> for a write lock, with
     /// <c>get</c> for a read lock.

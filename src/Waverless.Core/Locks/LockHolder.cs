@@ -30,8 +30,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public string? AskedBy { get; set; }
 
     /// <summary>
-    /// Call chain of a request from another node: the invocation that requested the lock, and its
-    /// waiting callers. Null if no invocation on another node made the request.
+    /// The remote invocation that requested the lock and the callers that are waiting for that
+    /// invocation. Null if the request did not come from an invocation on another node.
     /// </summary>
     public IReadOnlyList<InvocationRef>? RemoteChain { get; set; }
 
@@ -84,8 +84,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public Action? OnLost { get; set; }
 
     /// <summary>
-    /// Returns the call chain of the request: the invocation that requested the lock, and its waiting
-    /// callers. Empty if host code requested the lock.
+    /// Returns the invocation that requested the lock and the callers that are waiting for that
+    /// invocation. Empty if host code requested the lock.
     /// </summary>
     /// <param name="bootId">Boot id of this node.</param>
     public IReadOnlyList<InvocationRef> ChainOf(ulong bootId) =>

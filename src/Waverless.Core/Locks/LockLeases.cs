@@ -6,12 +6,12 @@ using Waverless.Kv;
 
 namespace Waverless.Locks;
 
-/// <summary>
-/// Manages leased locks with fencing tokens. The node that owns a key's partition grants the key's lock
-/// and tracks the holder in memory. The lock is also stored in that partition as a record with a deadline.
-/// The holder's commits succeed only while this record exists. Locks held by functions are renewed until
-/// they are released. Locks on keys of other nodes are requested through <see cref="IRemoteLocks"/>.
-/// </summary>
+/// <summary>Manages leased locks with fencing tokens.</summary>
+/// <remarks>
+/// The owner of a key's partition grants the lock and stores a lock record with a deadline. The
+/// holder can commit only while that record exists. A function's locks are renewed until they are
+/// released. Locks on other nodes are requested through <see cref="IRemoteLocks"/>.
+/// </remarks>
 internal sealed partial class LockLeases
 {
     /// <summary>
@@ -243,10 +243,12 @@ internal sealed partial class LockLeases
     }
 
     /// <summary>
-    /// Deletes the lock records that this node wrote before its last restart. Runs once per
-    /// partition. The holders of these locks may still be running on other nodes. Deleting the
-    /// records makes the holders' commits fail, so the locks can safely be granted again.
+    /// Deletes the lock records that this node wrote before it restarted. Runs once per partition.
     /// </summary>
+    /// <remarks>
+    /// The former holders may still be running on other nodes. Without the records, their commits
+    /// fail, so the locks can safely be granted again.
+    /// </remarks>
     /// <exception cref="InvocationRefusedException">
     /// The records could not be deleted.
     /// </exception>

@@ -6,9 +6,9 @@ namespace Waverless.Maintenance;
 /// Size of keys and values in bytes, before compression. An estimate is based on file sizes.
 /// </param>
 /// <param name="IsExact">
-/// Whether all records were counted. If there are more than <see cref="CountedMax"/>, the rest is
-/// estimated from file sizes and the average record. The estimate may be off by 10 %, and by more
-/// if many records were recently replaced or deleted.
+/// True if all records were counted. Records beyond <see cref="CountedMax"/> are estimated from
+/// file sizes and the average record size. An estimate can be off by 10%, or by more after many
+/// recent updates or deletions.
 /// </param>
 public readonly record struct SizeEstimate(long Count, long Bytes, bool IsExact)
 {

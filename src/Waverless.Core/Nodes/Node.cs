@@ -449,9 +449,9 @@ internal sealed partial class Node : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits for cancelled functions, up to <see cref="NodeSettings.CancelTimeout"/>. A function
-    /// that blocks its thread and ignores its token cannot be stopped. The store closes while it
-    /// runs, and its later writes are rejected.
+    /// Waits up to <see cref="NodeSettings.CancelTimeout"/> for cancelled functions to end. If a
+    /// function is still running after that, the store closes anyway and rejects the function's
+    /// writes.
     /// </summary>
     private async Task WaitForCancelledAsync(Task retiring)
     {

@@ -32,9 +32,9 @@ internal sealed record NodeParts
     public TimeProvider? Alarms { get; init; }
 
     /// <summary>
-    /// Clock that measures short pauses before an attempt is repeated, for example after a conflict
-    /// between two commits. Null to use <see cref="Time"/>. In a test whose clock stands still,
-    /// these pauses must still end.
+    /// Clock for short retry delays, such as the delay after a commit conflict. Null to use
+    /// <see cref="Time"/>. Tests that freeze <see cref="Time"/> set this clock so that the delays
+    /// still elapse.
     /// </summary>
     public TimeProvider? Pauses { get; init; }
 

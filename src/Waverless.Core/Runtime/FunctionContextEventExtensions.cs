@@ -67,9 +67,8 @@ public static class FunctionContextEventExtensions
     }
 
     /// <summary>
-    /// Returns whether a key was changed again after a key event, which means that it has a newer
-    /// value or was deleted. Each such change causes its own event if the function has a trigger
-    /// for it.
+    /// Returns whether the event's key has been written or deleted since the event. The later
+    /// change raises its own event if the function has a matching trigger.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="item">A key event.</param>

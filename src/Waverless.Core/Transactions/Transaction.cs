@@ -6,10 +6,13 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// One run of an atomic function. All reads see the same state, and writes are buffered. At the
-/// end, a single commit takes effect only if the data that was read has not changed. The first read
-/// needs no snapshot. The second read opens one and checks that the first result is still valid.
+/// The transaction of one run of an atomic function. All reads see the same state, and writes are
+/// buffered. The commit succeeds only if the data that was read has not changed.
 /// </summary>
+/// <remarks>
+/// The snapshot is opened lazily, on the second read. The result of the first read is then checked
+/// against the snapshot.
+/// </remarks>
 internal sealed class Transaction(
     CommitPipeline commits,
     FunctionCall call,

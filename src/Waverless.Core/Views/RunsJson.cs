@@ -4,8 +4,8 @@ using Waverless.Diagnostics.Runs;
 namespace Waverless.Views;
 
 /// <summary>
-/// Reads and writes invocation counts in views. Nodes send each other the distribution of run times
-/// (<c>times</c>), from which percentiles are computed for the merged result.
+/// Reads and writes invocation counts as JSON. Between nodes, the JSON includes a histogram of run
+/// times (<c>times</c>), so that percentiles can be computed after merging.
 /// </summary>
 internal static class RunsJson
 {

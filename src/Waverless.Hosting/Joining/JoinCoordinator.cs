@@ -177,8 +177,8 @@ internal sealed class JoinCoordinator(
     }
 
     /// <summary>
-    /// Returns the nodes whose addresses are sent to a joining host. The node with the cluster's
-    /// metadata comes first, even if it is unavailable, followed by the available nodes.
+    /// Returns the list of nodes to send to a joining host. The metadata node is always first, even
+    /// if it is unavailable. The available nodes follow.
     /// </summary>
     private ImmutableArray<JoinedNode> Nodes() =>
         [

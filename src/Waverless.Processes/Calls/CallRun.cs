@@ -28,8 +28,7 @@ internal sealed class CallRun(
     /// <summary>Sends the call, serves the function's requests and waits for the result.</summary>
     /// <param name="connection">Connection to the process.</param>
     /// <param name="item">
-    /// Event to process if the invocation passes several events to the process one by one. Otherwise
-    /// null.
+    /// The current event if the events of a batch are sent one at a time. Otherwise, null.
     /// </param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
     /// <exception cref="OperationCanceledException">
@@ -127,12 +126,12 @@ internal sealed class CallRun(
     private static FunctionEvent? EventOf(Invocation call) =>
         call.Event is { } record ? new FunctionEvent(record, call.EventId) : null;
 
-    /// <summary>
-    /// Converts the result of a process to the result of the invocation. Some statuses, such as
-    /// overload, cause a retry that does not count as an attempt. The process may return one of these
-    /// statuses only if the node sent that status to the function during this call. Otherwise, the
-    /// function counts as failed.
-    /// </summary>
+    /// <summary>Converts the result from a process to an invocation result.</summary>
+    /// <remarks>
+    /// A status such as overload causes a retry that does not count as an attempt. To prevent
+    /// misuse, such a status is accepted only if the node returned it to the function during this
+    /// call. Otherwise, the invocation fails.
+    /// </remarks>
     private InvocationResult Judge(Result result, ProcessCall running)
     {
         if (result.Status == Status.Completed)

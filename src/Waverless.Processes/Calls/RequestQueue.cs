@@ -21,9 +21,9 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private bool _isClosed;
 
     /// <summary>
-    /// Finds the most recent rejected request whose reply had the protocol status
-    /// <paramref name="status"/>, and returns the original <see cref="InvocationStatus"/> of that
-    /// rejection. Null if there is no such request.
+    /// Maps a protocol status back to the <see cref="InvocationStatus"/> of the latest request that
+    /// was rejected with it. Returns null if no request was rejected with
+    /// <paramref name="status"/>.
     /// </summary>
     public InvocationStatus? RefusalLike(Status status)
     {

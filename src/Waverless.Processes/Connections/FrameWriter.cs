@@ -39,9 +39,8 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     /// </summary>
     /// <param name="frame">Frame to send. It is serialized before the method returns.</param>
     /// <param name="isOneOfMany">
-    /// Whether other callers are likely to write soon. Sending then waits for the tasks registered
-    /// with <see cref="Expect"/> and for queued thread-pool work, so that many frames need only one
-    /// write.
+    /// True to delay sending so that several frames can share one write. The frame is sent after
+    /// queued thread-pool work and the tasks registered with <see cref="Expect"/> have run.
     /// </param>
     /// <returns>False if the frame exceeds the maximum length and was not sent.</returns>
     public bool Write(Frame frame, bool isOneOfMany = false)
@@ -102,9 +101,9 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     }
 
     /// <summary>
-    /// Registers a task that is about to resume and will probably write a frame. Frames written with
-    /// <c>isOneOfMany</c> are held back until the task calls <see cref="Came"/>. Call that method
-    /// once for each call of this method.
+    /// Registers a task that is likely to write a frame soon. Frames written with
+    /// <c>isOneOfMany</c> are delayed until the task calls <see cref="Came"/>. Each call to
+    /// <see cref="Expect"/> must be paired with one call to <see cref="Came"/>.
     /// </summary>
     public void Expect() => Interlocked.Increment(ref _expected);
 

@@ -5,10 +5,12 @@ using Waverless.Runtime;
 namespace Waverless.Processes.Original;
 
 /// <summary>
-/// A loaded app that uses the client library of the original Waverless. The app's writes are
-/// committed immediately. This class adds the start time of each successful call to the response
-/// body if the body is a JSON object. Thread-safe.
+/// Wraps an app that uses the client library of the original Waverless. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Writes are committed immediately. If a successful call returns a JSON object, the call's start
+/// time is added to the object.
+/// </remarks>
 /// <param name="app">App that runs the process.</param>
 /// <param name="time">Clock of the node.</param>
 internal sealed class OriginalApp(ILoadedApp app, TimeProvider time) : ILoadedApp

@@ -18,11 +18,11 @@ internal static class LogStatements
         INSERT INTO wv_log (partition, revision, batch) SELECT id, $4, $5 FROM mine
         """;
 
-    /// <summary>
-    /// Returns the revision of a partition if the partition still has the given epoch. After a
-    /// failover, a SELECT on the former primary server could return an outdated revision. This
-    /// statement is an UPDATE instead, which succeeds only if the server can still commit durably.
-    /// </summary>
+    /// <summary>Returns the revision of a partition if its epoch is unchanged.</summary>
+    /// <remarks>
+    /// The statement is an UPDATE so that it fails on a server that can no longer commit. After a
+    /// failover, a SELECT on the former primary could return a stale revision.
+    /// </remarks>
     public const string Confirm = """
         UPDATE wv_partition SET revision = revision WHERE id = $1 AND epoch = $2 RETURNING revision
         """;
@@ -92,12 +92,11 @@ internal static class LogStatements
         SELECT batch FROM wv_log WHERE partition = $1 AND revision > $2 ORDER BY revision
         """;
 
-    /// <summary>
-    /// Starts a checkpoint and returns its number. An earlier checkpoint that lost its connection may
-    /// still have statements running on the server. This statement waits for them. After that,
-    /// statements with an older checkpoint number have no effect, so they cannot overwrite newer
-    /// records.
-    /// </summary>
+    /// <summary>Starts a checkpoint and returns its number.</summary>
+    /// <remarks>
+    /// The statement waits for any running statements of an earlier checkpoint that lost its
+    /// connection. From then on, statements with an older checkpoint number have no effect.
+    /// </remarks>
     public const string BeginCheckpoint = """
         UPDATE wv_partition SET checkpoint = checkpoint + 1 WHERE id = $1 AND epoch = $2
         RETURNING checkpoint

@@ -17,10 +17,13 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     private const int BytesMax = 8 * 1024 * 1024;
 
     /// <summary>
-    /// Time without a response from the database after which a second connection checks whether the
-    /// write succeeded. The first connection stays open, because closing it could cancel a commit that
-    /// waits for a standby server.
+    /// Time to wait for the database to confirm a write. After this time, a second connection
+    /// checks whether the write succeeded.
     /// </summary>
+    /// <remarks>
+    /// The first connection stays open. Closing it could cancel a commit that is waiting for a
+    /// standby server.
+    /// </remarks>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();

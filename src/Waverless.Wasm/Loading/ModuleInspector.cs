@@ -80,11 +80,13 @@ internal sealed class ModuleInspector
     }
 
     /// <summary>
-    /// Returns the export that initializes an instance. Null if there is none. WASI reactors export
-    /// <c>_initialize</c>. TinyGo, AssemblyScript with <c>--exportStart</c> and C programs with
-    /// additional exports use <c>_start</c>. If <c>main</c> is a function of the app, <c>_start</c>
-    /// is not used, because it calls <c>main</c>, which would then run twice.
+    /// Returns the export that initializes an instance, or null if there is none.
     /// </summary>
+    /// <remarks>
+    /// WASI reactors use <c>_initialize</c>. TinyGo, AssemblyScript (<c>--exportStart</c>) and C
+    /// programs use <c>_start</c>. If <c>main</c> is a function of the app, <c>_start</c> is
+    /// skipped so that <c>main</c> does not run twice.
+    /// </remarks>
     private string? FindInitializer()
     {
         if (_shape.FindFunction(InitializeExport) is not null)
@@ -129,9 +131,9 @@ internal sealed class ModuleInspector
     }
 
     /// <summary>
-    /// Returns the calling convention. A module is a command if it exports <c>_start</c> but none
-    /// of the manifest's functions. A program's <c>main</c>, which compilers export in addition to
-    /// <c>_start</c>, does not count as such a function.
+    /// Determines the module's calling convention. A module is a WASI command if it exports
+    /// <c>_start</c> and none of the manifest's functions. An exported <c>main</c> is ignored if it
+    /// is only the program's entry point.
     /// </summary>
     private GuestAbi FindAbi() =>
         _shape.FindFunction(StartExport) is not null
@@ -142,11 +144,12 @@ internal sealed class ModuleInspector
             : GuestAbi.Original;
 
     /// <summary>
-    /// Returns whether an export is the <c>main</c> of a program rather than a function of the app.
-    /// If the module imports host functions from <c>env</c>, a parameterless <c>main</c> is a
-    /// function of the app. In that case, <c>main</c> passes its result to <c>write_result</c>, and
-    /// its return value is not an exit code.
+    /// Returns whether an export is a program's entry point rather than a function of the app.
     /// </summary>
+    /// <remarks>
+    /// A parameterless <c>main</c> is a function of the app if the module imports from <c>env</c>.
+    /// Such a function reports its result through <c>write_result</c> and has no exit code.
+    /// </remarks>
     private bool IsEntryOfProgram(ModuleExport export) =>
         IsMain(export)
         && (

@@ -2,11 +2,11 @@ using Waverless.Wasm.Original;
 
 namespace Waverless.Wasm.Wasi;
 
-/// <summary>
-/// File descriptors of one invocation, without the standard streams. The first two descriptors are
-/// open before the guest starts, and both refer to the folder with the app's files. Their names are
-/// <c>/</c>, for relative paths, and <c>/files</c>, the path of the folder in the package.
-/// </summary>
+/// <summary>The file descriptors of one invocation, excluding the standard streams.</summary>
+/// <remarks>
+/// Two descriptors are preopened: <c>/</c> (for relative paths) and <c>/files</c>. Both refer to
+/// the folder that contains the app's files.
+/// </remarks>
 internal sealed class GuestDescriptors
 {
     /// <summary>First descriptor after the standard streams.</summary>

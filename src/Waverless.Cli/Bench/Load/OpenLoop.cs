@@ -1,9 +1,8 @@
 namespace Waverless.Cli.Bench.Load;
 
 /// <summary>
-/// Sends calls at a constant rate without waiting for responses, like independent users. The
-/// latency is measured from the time when a call was due. If the target stalls, the delay therefore
-/// shows in all calls that were due during the stall.
+/// Sends calls at a constant rate without waiting for responses. Latency is measured from each
+/// call's scheduled time, so a stall of the target affects every call scheduled during the stall.
 /// </summary>
 /// <param name="target">Target of the calls.</param>
 /// <param name="recorder">Records the result of each call.</param>

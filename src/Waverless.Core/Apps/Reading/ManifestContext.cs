@@ -10,8 +10,8 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     public Scalars Scalars { get; } = new(errors);
 
     /// <summary>
-    /// Names of functions that are used as conditions, each paired with the function that uses the
-    /// condition. The names are checked after all functions have been read.
+    /// The condition functions that the manifest refers to, each with the name of the referring
+    /// function. The references are validated after all functions have been read.
     /// </summary>
     public List<(YamlScalar Name, string User)> Conditions { get; } = [];
 

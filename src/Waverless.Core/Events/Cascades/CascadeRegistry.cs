@@ -3,10 +3,13 @@ using System.Collections.Concurrent;
 namespace Waverless.Events;
 
 /// <summary>
-/// Tracks the cascades that callers on this node wait for. Each event is reported twice: by the
-/// commit that creates the event, and when the event ends. The two reports can arrive in any order,
-/// because they can come from different nodes.
+/// Tracks cascades for the callers on this node. A cascade consists of all events that one call
+/// causes.
 /// </summary>
+/// <remarks>
+/// Each event is reported when it is created and again when it ends. The two reports can come from
+/// different nodes and arrive in either order.
+/// </remarks>
 /// <param name="nodeId">Id of this node.</param>
 /// <param name="bootId">Identifies the current process of the node.</param>
 /// <param name="time">Clock of the node.</param>

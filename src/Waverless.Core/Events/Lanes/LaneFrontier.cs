@@ -12,8 +12,8 @@ internal sealed class LaneFrontier
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // Lowest event priority whose events have not been read from disk since the node started. The
-    // same applies to all greater priority numbers. 256 if events of all priorities have been read.
+    // Events with this priority number or a greater one have not been read from disk since the node
+    // started. The value is 256 once all priorities have been read.
     private int _unknownFrom = byte.MaxValue + 1;
 
     // The current read from disk starts with the events of this priority.
@@ -33,10 +33,11 @@ internal sealed class LaneFrontier
         IsSpilled = true;
     }
 
-    /// <summary>
-    /// Records the position of an event that was just committed. Returns true if the caller should add the
-    /// event to memory. Returns false if the event stays on disk for now or was already loaded from disk.
-    /// </summary>
+    /// <summary>Records the position of a newly committed event.</summary>
+    /// <returns>
+    /// True if the caller should add the event to memory. False if the event must stay on disk for
+    /// now, or if it was already loaded.
+    /// </returns>
     public bool TryAdvance(in EventPosition position, bool hasRoom)
     {
         var band = BandOf(position.Priority);

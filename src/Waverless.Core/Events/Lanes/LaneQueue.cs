@@ -4,12 +4,14 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// The in-memory queue of one function's events in one partition. It contains the ready events in
-/// order, and the blocked events, whose ordering key is held by another event. Events that exceed the
-/// size limit stay on disk and are read when there is room. Blocked events use at most half of the
-/// queue's memory. Further blocked events are skipped and stay on disk. Not thread-safe: callers hold
-/// the lock of the lane.
+/// The in-memory queue of one function's events in one partition. Not thread-safe: callers must
+/// hold the lane's lock.
 /// </summary>
+/// <remarks>
+/// An event is either ready or blocked. It is blocked while another event holds its ordering key.
+/// Blocked events can use at most half of the queue's memory. Events that do not fit stay on disk
+/// until there is room.
+/// </remarks>
 internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
 {
     private readonly LaneFrontier _frontier = new();
@@ -107,8 +109,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public void BeginSpilled() => _frontier.BeginSpilled();
 
     /// <summary>
-    /// Starts a read of events from disk and returns the position after which the read begins. The
-    /// resulting page might lack events that are committed during the read.
+    /// Starts reading events from disk. Returns the position to read after. Events that are
+    /// committed during the read may be missing from the page.
     /// </summary>
     public EventPosition BeginRead() => _frontier.BeginRead();
 
@@ -218,8 +220,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>
-    /// Takes the next event that can run, which requires that no other event holds its ordering key.
-    /// Returns false if no event can run.
+    /// Takes the next event whose ordering key is not held by another event. Returns false if there
+    /// is none.
     /// </summary>
     /// <param name="onlyHeld">Whether to take only events that hold their ordering key.</param>
     /// <param name="pending">The event.</param>
@@ -343,8 +345,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // Several events of the batch can have the same ordering key. Only the first of them releases
-        // the key. Iterate in reverse, so that the others are reset before the key is released.
+        // Events in a batch can share an ordering key, which the first of them releases. Iterate in
+        // reverse to reset the other events before the key is released.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

@@ -3,9 +3,9 @@ using Waverless.Apps;
 namespace Waverless.Events;
 
 /// <summary>
-/// Collects events into batches for a function that has the <c>batch</c> setting. A batch runs when
-/// it is full or when its first event has waited long enough. The events of other functions do not
-/// wait. Not thread-safe: callers must hold the lock of the <see cref="FunctionLane"/>.
+/// Collects events into batches for a function with the <c>batch</c> setting. A batch runs when it
+/// is full or when its maximum delay has elapsed. Not thread-safe: callers must hold the lock of
+/// the <see cref="FunctionLane"/>.
 /// </summary>
 internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue queue) : IDisposable
 {
@@ -28,8 +28,8 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
                 return true;
             }
 
-            // NextCount is the number of events that hold their ordering key. These events block all
-            // later events with the same key, so they do not wait for a full batch.
+            // Do not wait for a full batch if a queued event already holds its ordering key
+            // (NextCount). Waiting would block all later events with that key.
             if (_isOver || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;

@@ -52,8 +52,8 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     public bool TryQueue(IThreadWork work) => threads.TryQueue(work);
 
     /// <summary>
-    /// Called when the lane of a long-running function releases its guest thread. If the lane of
-    /// another long-running function is waiting for a thread, starts that lane.
+    /// Starts the next long-running lane that is waiting for a guest thread, if there is one.
+    /// Called when a long-running lane releases its thread.
     /// </summary>
     public void EndLongDrain()
     {

@@ -13,9 +13,9 @@ internal sealed partial class InvocationHost : ITransactionHost
         Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
 
     /// <summary>
-    /// Whether the invocation needs a commit in its partition. If true, that commit and the
-    /// function's database transaction are committed together. If false, the database transaction is
-    /// committed on its own.
+    /// Whether the invocation must also commit to its partition. If true, the function's database
+    /// transaction is committed together with the partition's commit. If false, it is committed
+    /// separately.
     /// </summary>
     private bool IsBoundToPartition =>
         _transaction is not null
@@ -59,9 +59,9 @@ internal sealed partial class InvocationHost : ITransactionHost
                 return Rejected(conflict);
             }
 
-            // Another invocation may have exclusive access to the partition and be waiting for
-            // database rows that this function has locked. To avoid a deadlock, roll back the
-            // transaction, wait for that invocation, and run the function again.
+            // Avoid a deadlock: an invocation with exclusive access to the partition may be waiting
+            // for this function's row locks. Roll back, and run the function again after that
+            // invocation.
             mustWait = result.IsCompleted && MustWaitForTurn && runner.Turns.IsTaken(Call.Home);
             if (mustWait)
             {

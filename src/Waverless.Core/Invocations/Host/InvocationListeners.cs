@@ -68,9 +68,10 @@ internal sealed class InvocationListeners
     /// <param name="function">Function that runs.</param>
     /// <param name="call">The invocation.</param>
     /// <param name="activity">
-    /// Span of the invocation, which is now the current one. Null if it is not traced.
+    /// The invocation's span, which becomes the current activity. Null if the invocation is not
+    /// traced.
     /// </param>
-    /// <returns>Whether it is a cold start.</returns>
+    /// <returns>True if the invocation is a cold start.</returns>
     public bool Began(DeployedFunction function, in FunctionCall call, out Activity? activity)
     {
         if (call.Rerun is null)

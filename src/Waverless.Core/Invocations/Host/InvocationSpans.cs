@@ -8,8 +8,8 @@ using Waverless.Events;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// Creates the tracing spans of a node (docs/telemetry.md): one for each run of a function, and one
-/// for each call that another node runs. Costs only a branch if no listener is attached.
+/// Creates tracing spans for function runs and for calls to other nodes. The overhead is negligible
+/// if no listener is attached. See docs/telemetry.md.
 /// </summary>
 /// <param name="node">Id of this node.</param>
 internal sealed class InvocationSpans(uint node) : IDisposable
@@ -98,10 +98,12 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     public void Dispose() => _source.Dispose();
 
     /// <summary>
-    /// Returns the parent context for the span of a run. If <paramref name="trace"/> refers to
-    /// <see cref="Activity.Current"/>, returns the context of that activity. Samplers then see a
-    /// local parent instead of a remote one, and skip the span if the parent is not sampled.
+    /// Returns the parent context for a run's span. Uses the context of
+    /// <see cref="Activity.Current"/> if it matches <paramref name="trace"/>.
     /// </summary>
+    /// <remarks>
+    /// Samplers then treat the parent as local, and skip the span if the parent is not sampled.
+    /// </remarks>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around
         && TraceRef.From(around.Context) == trace

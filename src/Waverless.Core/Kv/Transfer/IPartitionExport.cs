@@ -1,10 +1,11 @@
 namespace Waverless.Kv.Transfer;
 
-/// <summary>
-/// Reads a whole partition: first its state at the start of the export, then all records that have
-/// changed since. When the partition accepts no more commits and everything was read, the reader
-/// has a complete copy. Only one thread may read at a time.
-/// </summary>
+/// <summary>Reads a partition for a move to another node. Not thread-safe.</summary>
+/// <remarks>
+/// The export returns the partition's initial state, followed by the records that have changed
+/// since. The copy is complete once the partition has stopped accepting commits and all records
+/// have been read.
+/// </remarks>
 internal interface IPartitionExport : IDisposable
 {
     /// <summary>
@@ -26,8 +27,7 @@ internal interface IPartitionExport : IDisposable
     int TouchedCount { get; }
 
     /// <summary>
-    /// Reads the next of the records that existed at the start of the export. Returns false if all
-    /// were read.
+    /// Reads the next records of the partition's initial state. Returns false if none are left.
     /// </summary>
     /// <param name="into">The list that receives at least one record.</param>
     /// <param name="bytesMax">The approximate maximum size of the records in bytes.</param>

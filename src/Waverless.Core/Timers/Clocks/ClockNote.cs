@@ -6,12 +6,8 @@ namespace Waverless.Timers;
 /// Records that commits of a partition were made while the clock was ahead. The record is deleted
 /// when the stored times are corrected.
 /// </summary>
-/// <param name="FirstMs">
-/// Time that the clock showed at the first of these commits, in Unix milliseconds.
-/// </param>
-/// <param name="LastMs">
-/// Latest time that the clock is known to have shown while it was ahead, in Unix milliseconds.
-/// </param>
+/// <param name="FirstMs">Clock reading at the first affected commit, in Unix milliseconds.</param>
+/// <param name="LastMs">Latest known reading of the incorrect clock, in Unix milliseconds.</param>
 /// <param name="NowMs">Correct time at which the error was detected, in Unix milliseconds.</param>
 internal readonly record struct ClockNote(long FirstMs, long LastMs, long NowMs)
 {

@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace Waverless.Workflows;
 
 /// <content>
-/// Handles the cancellation of a workflow. Functions that the workflow has already called cannot be
-/// stopped. The cancellation therefore waits for their results, so that the workflow's code can add
-/// compensations for these calls. No new steps start in the meantime.
+/// Handles the cancellation of a workflow. No new steps start, but function calls in progress
+/// cannot be stopped. Cancellation waits for their results, so that the workflow can compensate for
+/// them.
 /// </content>
 [SuppressMessage(
     "Design",
@@ -57,12 +57,12 @@ internal sealed partial class WorkflowRun
         _ready.Clear();
     }
 
-    /// <summary>
-    /// Returns whether a step of this kind must not start while the workflow is being cancelled.
-    /// Version markers, change markers and writes still run, because the workflow's code does not
-    /// await them and would not notice if they were skipped. Writes are skipped only if the
-    /// cancellation does not wait for running calls.
-    /// </summary>
+    /// <summary>Returns whether cancellation prevents a step of this kind from starting.</summary>
+    /// <remarks>
+    /// The workflow does not await markers or writes, so it would not notice if they were skipped.
+    /// Markers therefore always run. Writes run unless the cancellation abandons the calls in
+    /// progress.
+    /// </remarks>
     private bool IsStopped(HistoryKind kind) =>
         kind switch
         {
@@ -84,10 +84,13 @@ internal sealed partial class WorkflowRun
     }
 
     /// <summary>
-    /// Skips the next history item if its kind is <see cref="HistoryKind.Abandoned"/>, and returns
-    /// whether it was skipped. Such an item replaces the rest of the history when a workflow is
-    /// cancelled while its code does not match its history.
+    /// Skips the next history item if it is an <see cref="HistoryKind.Abandoned"/> marker. Returns
+    /// true if a marker was skipped.
     /// </summary>
+    /// <remarks>
+    /// The marker is written when a workflow is cancelled while its code does not match its
+    /// history. It replaces the rest of the history.
+    /// </remarks>
     private bool PassAbandoned()
     {
         var isAbandoned = history.ElementAtOrDefault(_at)?.Kind == HistoryKind.Abandoned;

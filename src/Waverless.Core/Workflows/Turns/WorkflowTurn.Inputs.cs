@@ -109,10 +109,13 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Returns the time that remains of a workflow's pause when its timer message arrives. Null if the
-    /// pause is over. Time can remain only if the pause is longer than the maximum delay of a message.
-    /// Any other pause ends with the timer message, even if the clock was set back.
+    /// Returns the remaining time of a pause when its timer message arrives. Null if the pause is
+    /// over.
     /// </summary>
+    /// <remarks>
+    /// Only a pause longer than the maximum message delay can have time left. Shorter pauses always
+    /// end when the message arrives, even if the clock was set back.
+    /// </remarks>
     private TimeSpan? TimeLeft() =>
         _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
         && step.DueMs - step.TimeMs > MessageLimits.DelayMax.TotalMilliseconds
@@ -158,8 +161,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Replaces the outcome of a step with a short error if the history has reached its size limit. Only
-    /// parallel or retried steps can make the history reach this limit.
+    /// Replaces a step's outcome with a short error if the history is full. This can happen only
+    /// with parallel or retried steps.
     /// </summary>
     private HistoryItem Fit(HistoryItem outcome, long historyBytes)
     {
@@ -175,9 +178,8 @@ internal sealed partial class WorkflowTurn
     /// that step.
     /// </summary>
     /// <returns>
-    /// The inputs to deliver to the workflow. Removed events are delivered again, and so are removed
-    /// outcomes whose steps are still in the history. The items of <paramref name="waiting"/> come
-    /// last.
+    /// The inputs to deliver, followed by <paramref name="waiting"/>. The inputs are the removed
+    /// events and any removed outcomes of the remaining steps.
     /// </returns>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
@@ -225,8 +227,8 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>
-    /// Resends the timer messages of unfinished pauses when a workflow is retried. If the workflow
-    /// had ended before the retry, the original timer messages may have been discarded.
+    /// Restarts the timers of unfinished pauses when a workflow is retried. The original timer
+    /// messages may have been discarded after the workflow ended.
     /// </summary>
     private void RestartPauses(IEnumerable<HistoryItem> items)
     {

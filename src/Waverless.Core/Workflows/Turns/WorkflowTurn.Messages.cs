@@ -97,9 +97,8 @@ internal sealed partial class WorkflowTurn
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
-                // Commit the messages collected so far, to stay within the limit per commit. This
-                // commit contains no history records, because the history still lacks the inputs that
-                // this turn has yet to deliver.
+                // Commit the pending messages now to stay within the size limit of a commit. Do not
+                // save the history yet, because this turn's inputs have not been added to it.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }
@@ -196,11 +195,11 @@ internal sealed partial class WorkflowTurn
             }
         );
 
-    /// <summary>
-    /// Buffers the messages and writes of a new step until the step is saved. Returns null on success,
-    /// or the error if they are not allowed. The caller must record the error, so that the workflow's
-    /// code gets the same error on every replay.
-    /// </summary>
+    /// <summary>Buffers the messages and writes of a new step until the step is saved.</summary>
+    /// <returns>
+    /// Null on success, or an error if a message or write is not allowed. The caller must record
+    /// the error so that every replay gets the same result.
+    /// </returns>
     private byte[]? AddEffects(long step, KvBatch batch)
     {
         try
