@@ -14,12 +14,20 @@ namespace Microsoft.AspNetCore.Builder;
 public static class WaverlessEndpointRouteBuilderExtensions
 {
     /// <summary>
-    /// Maps <c>/{app}/{function}</c> and <c>/{app}</c> for all deployed apps, the dashboard at
-    /// <c>/_waverless</c>, the management API below <c>/_waverless</c> and <c>/appmgmt</c>,
-    /// <c>/metrics</c>, and <c>/health</c>. Apps that are deployed later are included. The host's
-    /// own endpoints and fallbacks remain reachable. A node in a cluster listens on the address in
-    /// its cluster file, unless the host's configuration sets URLs or ports.
+    /// Maps the routes of all apps, the dashboard, the management API, metrics and health checks.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Apps are served at <c>/{app}/{function}</c> and <c>/{app}</c>, including apps that are
+    /// deployed later. The dashboard is at <c>/_waverless</c>, and the management API is below
+    /// <c>/_waverless</c> and <c>/appmgmt</c>. Metrics are at <c>/metrics</c>, and health checks at
+    /// <c>/health</c>. The host's own endpoints and fallbacks remain reachable.
+    /// </para>
+    /// <para>
+    /// A cluster node listens on the address in its cluster file, unless the host's configuration
+    /// sets URLs or ports.
+    /// </para>
+    /// </remarks>
     /// <param name="endpoints">The host's route builder.</param>
     /// <param name="configure">
     /// Sets options. It runs after the host's configuration was applied.

@@ -20,9 +20,9 @@ public sealed class WaverlessHttpOptions
     public bool OwnsRoot { get; set; }
 
     /// <summary>
-    /// API keys with all permissions. A management request from another machine must contain a key,
-    /// as <c>Authorization: Bearer KEY</c> or <c>X-Api-Key: KEY</c>. If no keys or policies are
-    /// configured, such requests are rejected.
+    /// API keys that grant all permissions. Clients send a key as <c>Authorization: Bearer KEY</c>
+    /// or <c>X-Api-Key: KEY</c>. If no keys or policies are configured, management requests from
+    /// other machines are rejected.
     /// </summary>
     /// <value>Default: none.</value>
     public IList<string> ApiKeys { get; } = [];
@@ -35,8 +35,8 @@ public sealed class WaverlessHttpOptions
     public IList<ManagementKey> Keys { get; } = [];
 
     /// <summary>
-    /// Authorization policies of the host that give signed-in users a role in the management API
-    /// without a key. The audit log contains the names of the users.
+    /// Maps management roles to the host's authorization policies. A signed-in user who satisfies a
+    /// policy gets its role and needs no API key. The audit log records the user's name.
     /// </summary>
     /// <value>Default: none.</value>
     public IDictionary<ManagementRole, string> ManagementPolicies { get; } =
@@ -70,9 +70,9 @@ public sealed class WaverlessHttpOptions
     public bool RequireApiKeyOnLoopback { get; set; }
 
     /// <summary>
-    /// Whether all callers of a function see error details in responses with status 500 or higher.
-    /// The details may contain exception text. Callers with a role in the management API always see
-    /// the details. If null, other callers see them only in the environment <c>Development</c>.
+    /// Whether responses with status 500 or higher include error details, such as exception text.
+    /// If null, details are included only in the <c>Development</c> environment. Callers with a
+    /// management role always receive the details.
     /// </summary>
     /// <value>Default: null.</value>
     public bool? DetailedErrors { get; set; }
@@ -88,8 +88,8 @@ public sealed class WaverlessHttpOptions
     public bool MapMetrics { get; set; } = true;
 
     /// <summary>
-    /// Whether <c>/metrics</c> can be read without authorization. If false, a client on another
-    /// machine must send an API key or sign in as a user who satisfies a suitable policy.
+    /// Whether <c>/metrics</c> can be read without authorization. If false, clients on other
+    /// machines need an API key or a signed-in user with access to the metrics.
     /// </summary>
     /// <value>Default: false.</value>
     public bool AllowAnonymousMetrics { get; set; }

@@ -24,9 +24,9 @@ internal sealed record ClusterParts : IClusterConnector
     public required ITransport Transport { get; init; }
 
     /// <summary>
-    /// The nodes listed in the cluster file, including this node. If this node joined a running
-    /// cluster, the list is the one that it received when joining, and includes the node that stores
-    /// the cluster's metadata.
+    /// The nodes listed in the cluster file, including this node. A node that joined a running
+    /// cluster uses the list from the join response instead. That list includes the node with the
+    /// metadata store.
     /// </summary>
     public required ImmutableArray<ClusterNode> Nodes { get; init; }
 

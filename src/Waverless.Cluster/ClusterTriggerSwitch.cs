@@ -9,13 +9,13 @@ using Waverless.Nodes;
 
 namespace Waverless.Cluster;
 
-/// <summary>
-/// Pauses and resumes the triggers of a whole cluster. The last pause or resume command is stored in
-/// the cluster's metadata. Each node applies this command once, even if the node was down at the time
-/// or joins later. A command for a single node stays in effect until the next command for the
-/// cluster. Thread-safe.
-/// </summary>
-/// <param name="metadata">The cluster's own keys.</param>
+/// <summary>Pauses and resumes the triggers of a whole cluster. Thread-safe.</summary>
+/// <remarks>
+/// The latest command is stored in the metadata store. Each node applies that command once, even if
+/// the node was down or joins later. A command for a single node stays in effect until the next
+/// cluster-wide command.
+/// </remarks>
+/// <param name="metadata">The cluster's metadata store.</param>
 /// <param name="own">The trigger switch of this node.</param>
 /// <param name="ready">
 /// Delays commands until the node is ready. Initializes the node if the host has not started it yet.

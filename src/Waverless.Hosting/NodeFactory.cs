@@ -114,8 +114,8 @@ internal static class NodeFactory
             };
 
     /// <summary>
-    /// Returns whether a runtime is built in. Built-in runtimes are sorted last, so that a host's
-    /// own runtime can run apps that a built-in one supports too.
+    /// Returns whether a runtime is built in. Built-in runtimes are tried last, so that custom
+    /// runtimes take precedence.
     /// </summary>
     private static bool IsOurs(IFunctionRuntime runtime) =>
         runtime is ManagedRuntime or WasmFunctionRuntime or ProcessFunctionRuntime;

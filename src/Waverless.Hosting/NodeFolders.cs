@@ -3,12 +3,12 @@ using Waverless.Hosting.Packages;
 
 namespace Waverless.Hosting;
 
-/// <summary>
-/// Paths of the node's files. A node without a data folder keeps app files in a temporary folder.
-/// That folder is created on first use, so a node that needs no app files can start on a read-only
-/// file system. A node that stores its data in a database always uses a temporary folder. If that
-/// node has a data folder, the temporary folder is created inside the data folder.
-/// </summary>
+/// <summary>Provides the paths of the node's files.</summary>
+/// <remarks>
+/// A node uses a temporary folder if it has no data folder or stores its data in a database. The
+/// temporary folder is inside the data folder, if there is one. Creation is deferred until first
+/// use, so a node can start on a read-only file system.
+/// </remarks>
 internal sealed class NodeFolders : IDisposable
 {
     private const UnixFileMode Private =

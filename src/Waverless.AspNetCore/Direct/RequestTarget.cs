@@ -34,9 +34,9 @@ internal static class RequestTarget
         && !target.Contains('#', StringComparison.Ordinal);
 
     /// <summary>
-    /// Returns whether the path that the caller wrote equals the path that was routed. The paths
-    /// differ if the host has rewritten the path or the server has resolved dot segments. Servers
-    /// do not decode <c>%2F</c>.
+    /// Returns whether the raw request path matches the routed path. URL rewriting and the removal
+    /// of dot segments cause a mismatch. The routed path can still contain <c>%2F</c>, which
+    /// servers do not decode.
     /// </summary>
     private static bool Means(string written, string path)
     {

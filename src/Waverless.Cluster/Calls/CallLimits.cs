@@ -10,9 +10,9 @@ internal static class CallLimits
     public const int HopsMax = 4;
 
     /// <summary>
-    /// Number of running invocations at which a partition's owner counts as busy for a function.
-    /// Only invocations that share the function's concurrency limit are counted. Further events for the
-    /// function may then run on other nodes.
+    /// Number of running invocations at which a partition's owner counts as busy. A busy owner may
+    /// send further events to other nodes. Invocations are counted separately for each concurrency
+    /// limit.
     /// </summary>
     public const int BusyAt = 16;
 
@@ -34,8 +34,8 @@ internal static class CallLimits
     public static readonly TimeSpan AnswerGrace = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Time after a function's timeout within which the node that runs an event must respond.
-    /// Otherwise, that node counts as lost, and the event may run twice at the same time.
+    /// Extra time, in addition to the function's timeout, to wait for the node that runs an event.
+    /// After this time, the node is considered lost, and the event may run on two nodes at once.
     /// </summary>
     public static readonly TimeSpan EventGrace = TimeSpan.FromSeconds(10);
 
@@ -46,8 +46,8 @@ internal static class CallLimits
     public static readonly TimeSpan OutcomeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Maximum time without a response from a node that runs an overdue function (a function that is
-    /// past its deadline). After this time, the node counts as lost.
+    /// Maximum time that a node may be unresponsive while it runs a function past its deadline.
+    /// After this time, the node is considered lost.
     /// </summary>
     public static readonly TimeSpan OutcomeSilenceMax = TimeSpan.FromMinutes(1);
 }

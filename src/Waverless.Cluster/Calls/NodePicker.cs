@@ -8,14 +8,15 @@ using Waverless.Scheduling;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Selects the node for an invocation. The function's affinity rules determine the allowed nodes, and
-/// a scheduler then picks one of them. An app that names no scheduler uses the cluster's scheduler.
-/// Thread-safe.
+/// Selects the node for an invocation. A scheduler picks one of the nodes that the function's
+/// affinity rules allow. Thread-safe.
 /// </summary>
 /// <param name="homes">The owners of the partitions.</param>
-/// <param name="usual">The scheduler for apps that name none.</param>
+/// <param name="usual">
+/// The cluster's default scheduler, for apps that do not specify a scheduler.
+/// </param>
 /// <param name="schedulers">
-/// The schedulers that apps can name. Null if apps cannot choose a scheduler.
+/// The schedulers that apps can choose from. Null if apps cannot choose.
 /// </param>
 /// <param name="cluster">Returns the workers that accept invocations.</param>
 internal sealed class NodePicker(
@@ -75,9 +76,9 @@ internal sealed class NodePicker(
     }
 
     /// <summary>
-    /// Selects one of the allowed nodes by the hash of the request. The result is the same on every
-    /// node that has the same allowed nodes and weights. The result does not change when a node other
-    /// than the selected one becomes unavailable.
+    /// Selects one of the allowed nodes by consistent hashing. The same request, nodes and weights
+    /// always give the same result. Removing a node affects only the requests that mapped to that
+    /// node.
     /// </summary>
     public static NodeId Draw(in SchedulingRequest request, ClusterSnapshot allowed)
     {

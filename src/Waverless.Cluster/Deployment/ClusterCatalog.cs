@@ -8,9 +8,9 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Deployment;
 
 /// <summary>
-/// Applies the cluster's catalog to this node, at the start and after each change: downloads
-/// packages, prepares and activates versions, and acknowledges each step. A node that was down
-/// catches up in the same way.
+/// Keeps the apps on this node in sync with the cluster's catalog. At startup and after each
+/// catalog change, this class downloads, prepares and activates app versions, and acknowledges each
+/// step.
 /// </summary>
 internal sealed class ClusterCatalog(
     CatalogStore catalog,
@@ -68,9 +68,9 @@ internal sealed class ClusterCatalog(
     public ulong LatestOf(string app) => _latest.GetValueOrDefault(app);
 
     /// <summary>
-    /// Requests a trial start of an app version, which checks that the version can run before it is
-    /// activated. This node performs the trial start when it prepares the version for deployment. The
-    /// request is valid until <see cref="EndTrial"/> is called.
+    /// Requests a trial start, which checks that an app version can run before the version is
+    /// activated. This node runs the trial when it prepares the version. <see cref="EndTrial"/>
+    /// withdraws the request.
     /// </summary>
     public StartTrial BeginTrial(string app, string hash) =>
         _trials.GetOrAdd((app, hash), _ => new StartTrial());

@@ -11,8 +11,8 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has reported the result of the trial start. Reports from earlier deployments
-    /// of the same version do not count, because those deployments may have skipped the trial start.
+    /// Whether this node has reported the result of this trial start. Reports from earlier
+    /// deployments are ignored, because those deployments may have skipped the trial.
     /// </summary>
     public bool IsOver
     {

@@ -7,9 +7,8 @@ namespace Waverless.Cluster.Leases;
 internal sealed class LostNodes
 {
     /// <summary>
-    /// Maximum time between two reads of the registered nodes. A longer gap suggests a database
-    /// outage, during which no node could renew its registration. The renewal timeout then restarts
-    /// for all nodes.
+    /// Maximum time between two reads of the node registrations. A longer gap restarts the renewal
+    /// timeout of every node, because a database outage may have prevented renewals.
     /// </summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(3);
 

@@ -46,11 +46,12 @@ internal sealed class WarmRequests(
         return default;
     }
 
-    /// <summary>
-    /// Predicts the node that will run the app. Returns null if that is this node. For an app with keys,
-    /// messages or timers, the prediction is the owner of its first partition. For other apps, it is a
-    /// node with a warm instance, or else the node that the scheduler would select.
-    /// </summary>
+    /// <summary>Predicts which node will run the app. Returns null for the local node.</summary>
+    /// <remarks>
+    /// An app with keys, messages or timers is expected on the owner of its first partition. Other
+    /// apps are expected on a node with a warm instance. If there is no such node, the scheduler
+    /// selects one.
+    /// </remarks>
     private NodeId? PlaceOf(DeployedApp app)
     {
         var home = new PartitionId(app.Manifest.Name, 0);

@@ -8,11 +8,12 @@ internal interface IThreadWork
 }
 
 /// <summary>
-/// Provides threads for synchronous guests. Dedicated threads have a large stack, and their number
-/// is limited, as is the number of threads that can use a processor at once. Short functions can
-/// also run on the caller's thread. This is an interface because the core library itself creates no
-/// threads.
+/// Provides threads for synchronous guests, because the core library creates no threads itself.
 /// </summary>
+/// <remarks>
+/// Guest threads have large stacks. Both their total number and the number that run at once are
+/// limited. Short functions can also run on the caller's thread.
+/// </remarks>
 internal interface IGuestThreads
 {
     /// <summary>
@@ -45,8 +46,8 @@ internal interface IGuestThreads
     bool TryQueue(IThreadWork work);
 
     /// <summary>
-    /// Announces that work will probably be queued within a fraction of a millisecond. A sleeping
-    /// thread then wakes up and polls for that time. Costs nothing if no thread is sleeping.
+    /// Signals that work is expected within a fraction of a millisecond. A sleeping thread wakes up
+    /// and polls briefly. Has no effect if no thread is sleeping.
     /// </summary>
     void Anticipate() { }
 

@@ -4,12 +4,12 @@ using Waverless.Apps;
 
 namespace Waverless.Diagnostics;
 
-/// <summary>
-/// Limits the number of metric series that a node reports. The first active apps and functions,
-/// which are usually the busiest ones, get their own labels until the node stops. All others share
-/// the label <see cref="Other"/>. A label is never assigned to another app or function, so that
-/// rates stay correct. Thread-safe.
-/// </summary>
+/// <summary>Limits the number of metric series that a node reports. Thread-safe.</summary>
+/// <remarks>
+/// The first apps and functions to become active get their own labels. All others share the label
+/// <see cref="Other"/>. Labels are never reassigned while the node runs, so that rates stay
+/// correct.
+/// </remarks>
 internal sealed class MetricLabels
 {
     /// <summary>Maximum number of apps with their own label.</summary>

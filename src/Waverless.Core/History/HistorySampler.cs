@@ -1,11 +1,11 @@
 namespace Waverless.History;
 
-/// <summary>
-/// Selects the successful invocations of a function that are stored in the history. Selects the
-/// first ones of each second, a sample of the rest, and a limited number that are slower than about
-/// 99% of all runs. Concurrent updates are not synchronized, because a small error in the counts
-/// does not matter.
-/// </summary>
+/// <summary>Selects which successful invocations of a function are stored in the history.</summary>
+/// <remarks>
+/// The first invocations in each second are stored, and the rest are sampled. A limited number of
+/// invocations above the 99th percentile of run time are also stored. The counters are not
+/// synchronized, because small errors do not matter.
+/// </remarks>
 /// <param name="ticksPerSecond">Frequency of the clock that measures run times.</param>
 internal sealed class HistorySampler(long ticksPerSecond)
 {

@@ -61,10 +61,12 @@ public sealed class InvocationRequest
     /// <value>Default: null. Length: 1 to 255 UTF-8 bytes.</value>
     public string? IdempotencyKey { get; init; }
 
-    /// <summary>Caller to which the idempotency key belongs.</summary>
+    /// <summary>
+    /// Identity of the caller. Each principal has its own set of idempotency keys.
+    /// </summary>
     /// <value>
-    /// Default: null. Calls without a principal share their idempotency keys if they have the same
-    /// kind of trigger. Maximum length: 1,024 bytes.
+    /// At most 1,024 bytes. Default: null. Calls without a principal share one set of idempotency
+    /// keys per trigger kind.
     /// </value>
     public string? Principal { get; init; }
 
@@ -116,9 +118,9 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// Detects that the HTTP client has disconnected. Set for short functions, where monitoring the
-    /// client is deferred until the call takes longer than usual. Null if the client is monitored
-    /// from the start, or if there is no HTTP client.
+    /// Detects that the HTTP client of a short function has disconnected. Monitoring starts only if
+    /// the call takes longer than usual. Null if there is no HTTP client or the client is monitored
+    /// from the start.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }
 

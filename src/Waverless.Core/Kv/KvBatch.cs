@@ -112,10 +112,9 @@ public sealed class KvBatch
     }
 
     /// <summary>
-    /// Sets a blob as the value of the key that it was written for. The blob becomes visible
-    /// together with the other changes of the batch and triggers the same functions as any write of
-    /// the key. This method adds one condition: the blob's writer must not have been disposed
-    /// before the commit.
+    /// Sets a blob as the value of its key. The blob becomes visible when the batch is committed,
+    /// and triggers the same functions as any other write. If the blob's writer is disposed before
+    /// the commit, the commit fails with an unmet condition.
     /// </summary>
     /// <param name="blob">The blob.</param>
     public KvBatch SetBlob(KvBlob blob)
@@ -177,12 +176,13 @@ public sealed class KvBatch
         return this;
     }
 
-    /// <summary>
-    /// Sets a timer. A timer with the same name is replaced. The timer belongs to the partition of
-    /// the batch's keys. If the batch has no keys, the timer belongs to the partition of the
-    /// invocation, or to partition 0. Intervals and cron schedules start at the commit of the
-    /// batch. In an atomic function, they start at the call that adds the batch to the transaction.
-    /// </summary>
+    /// <summary>Sets a timer, replacing any timer with the same name.</summary>
+    /// <remarks>
+    /// The timer is stored in the partition of the batch's keys. A batch without keys uses the
+    /// invocation's partition, or partition 0 outside an invocation. Intervals and cron schedules
+    /// start when the batch is committed. In an atomic function, they start when the batch is added
+    /// to the transaction.
+    /// </remarks>
     /// <param name="timer">The timer. Its function must be deployed.</param>
     public KvBatch SetTimer(NamedTimer timer)
     {

@@ -74,9 +74,8 @@ public static class KvStoreBulkExtensions
     }
 
     /// <summary>
-    /// Commits the changes for any number of items, in several commits. The method waits while the
-    /// app has too many waiting events. If the method is interrupted, the changes of the first items
-    /// may already be committed, and those changes stay in effect.
+    /// Writes changes for any number of items, using several commits. Pauses while the app has too
+    /// many pending events. If the method is interrupted, completed commits are not rolled back.
     /// </summary>
     /// <typeparam name="T">Type of the items.</typeparam>
     /// <param name="store">Store of the app.</param>

@@ -9,8 +9,8 @@ namespace Waverless.Locks;
 internal sealed class ReleasedRecords
 {
     /// <summary>
-    /// Maximum number of lock records that are queued for deletion. At this limit, the oldest
-    /// record leaves the queue and is not deleted until its lease expires.
+    /// Maximum number of lock records that are queued for deletion. If the queue is full, its
+    /// oldest entry is dropped. That record stays in the store until its lease expires.
     /// </summary>
     public const int WaitingMax = 512;
 

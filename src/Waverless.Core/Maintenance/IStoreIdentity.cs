@@ -7,9 +7,9 @@ namespace Waverless.Maintenance;
 internal interface IStoreIdentity
 {
     /// <summary>
-    /// Random id of the store, written when the store is created or restored from a backup. It
-    /// stays the same after restarts and in copies of the folder. Empty if an earlier version
-    /// created the store and the disk was too full to write an id.
+    /// Random id that is assigned when the store is created or restored. Restarting the node or
+    /// copying the folder does not change the id. Empty if the store predates ids and the disk was
+    /// too full to add one.
     /// </summary>
     Guid StoreId { get; }
 
@@ -20,10 +20,12 @@ internal interface IStoreIdentity
     bool IsNewStore { get; }
 
     /// <summary>
-    /// Makes the revisions of new partitions start at a time-based number instead of 1. Called in a
-    /// cluster, directly after the engine was opened. Other nodes store revision numbers, for
-    /// example to detect repeated messages. A new partition must therefore not reuse the numbers of
-    /// a partition that was lost with its store.
+    /// Makes new partitions start at a time-based revision number instead of 1. A cluster node
+    /// calls this method directly after opening the engine.
     /// </summary>
+    /// <remarks>
+    /// Other nodes use revision numbers to detect duplicate messages, for example. A partition that
+    /// replaces a lost one must therefore not reuse its numbers.
+    /// </remarks>
     void BeginRevisionsByTime();
 }

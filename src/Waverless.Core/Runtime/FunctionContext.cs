@@ -306,20 +306,20 @@ public sealed partial class FunctionContext
         return CommitOneAsync(batch);
     }
 
-    /// <summary>
-    /// Calls another function and waits for its response. The deadline and the trace context are
-    /// passed on. The called function is not part of this function's transaction and does not see
-    /// its uncommitted writes. Several calls can run concurrently. If the function runs again after
-    /// a conflict, it must make its calls in the same order.
-    /// </summary>
+    /// <summary>Calls another function and waits for its response.</summary>
+    /// <remarks>
+    /// The called function inherits the deadline and the trace context. It runs outside the
+    /// caller's transaction and does not see the caller's uncommitted writes. Calls can run
+    /// concurrently. If the caller is retried after a conflict, it must make its calls in the same
+    /// order.
+    /// </remarks>
     /// <param name="function">
     /// Address of the function to call. That function must declare <c>rpc</c>.
     /// </param>
     /// <param name="payload">Input of the called function.</param>
     /// <param name="idempotencyKey">
-    /// Key that prevents repeated calls. If the same app calls the same function again with the
-    /// same key, the function does not run again, and the call returns the first response. Null to
-    /// run every call.
+    /// Key that prevents duplicate calls. If an app repeats a key for the same function, the call
+    /// returns the first response without running the function. Null to run every call.
     /// </param>
     /// <returns>
     /// The result of the call. A failure of the called function is reported in the result.

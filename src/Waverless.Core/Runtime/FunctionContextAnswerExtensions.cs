@@ -78,12 +78,12 @@ public static class FunctionContextAnswerExtensions
     }
 
     /// <summary>
-    /// Returns a result as the response. If the result has no media type, the media type of the
-    /// context is used.
+    /// Creates a response from an invocation result. If the result has no media type, the response
+    /// uses the context's media type.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="result">
-    /// Result to return. If it is a failure, the function's writes are not committed.
+    /// The result. If the result is a failure, the function's writes are not committed.
     /// </param>
     public static InvocationResult Answer(this FunctionContext context, InvocationResult result)
     {

@@ -64,16 +64,17 @@ public sealed class FunctionEvent
     /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
     public string? Failure => _window?.FailureOf(this);
 
-    /// <summary>
-    /// Marks this event as failed. Only for functions that declare <c>batch</c>. Writes made for the
-    /// event are discarded, and the event is retried according to the function's retry settings.
-    /// Later events in the batch that have the same key are retried after this event. Other events
-    /// are not affected.
-    /// </summary>
+    /// <summary>Marks this event as failed. The function must declare <c>batch</c>.</summary>
+    /// <remarks>
+    /// The event's writes are discarded, and the event is retried according to the function's retry
+    /// settings. Later events in the batch with the same key are retried after it. Other events are
+    /// not affected.
+    /// </remarks>
     /// <param name="reason">What failed and what was expected.</param>
     /// <exception cref="InvalidOperationException">
-    /// The function does not declare <c>batch</c>, in which case it must throw an exception to report a
-    /// failure. Also thrown if a later event has already started and may have read the writes of this event.
+    /// The function does not declare <c>batch</c>, or a later event has already started and may
+    /// have read this event's writes. A function without <c>batch</c> reports a failure by throwing
+    /// an exception.
     /// </exception>
     public void Fail(string reason)
     {

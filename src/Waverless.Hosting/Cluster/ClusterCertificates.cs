@@ -7,9 +7,9 @@ using Waverless.Transport.Identity;
 namespace Waverless.Hosting.Cluster;
 
 /// <summary>
-/// Reads the certificates of a node from a folder. The folder contains either the certificates of
-/// the node and of the cluster's authority, or the authority's certificate with its private key. In
-/// the second case, the node's certificate is issued with this key.
+/// Loads a node's certificates from a folder. The folder must contain the certificate of the
+/// cluster's authority. It must also contain either the node's certificate or the authority's
+/// private key, which is then used to issue the node's certificate.
 /// </summary>
 internal sealed class ClusterCertificates(string folder, string cluster, TimeProvider time)
 {

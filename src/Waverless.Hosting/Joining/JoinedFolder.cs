@@ -13,9 +13,9 @@ using Waverless.Transport.Joining;
 namespace Waverless.Hosting.Joining;
 
 /// <summary>
-/// Folder in which a node that has joined a cluster keeps its certificate and key, the authority's
-/// certificate and the list of known nodes for its next start. Only the owner of the folder can
-/// read it.
+/// Stores the data that a node needs to restart after it has joined a cluster: its certificate and
+/// key, the authority's certificate and the known nodes. Only the folder's owner can read the
+/// folder.
 /// </summary>
 internal sealed class JoinedFolder(string folder)
 {
@@ -48,9 +48,8 @@ internal sealed class JoinedFolder(string folder)
     }
 
     /// <summary>
-    /// Returns the key that the host joins with, and creates it if there is none. The key is kept
-    /// until the join is complete: the cluster accepts a used token again from a host with the same
-    /// key, so an interrupted join can be repeated.
+    /// Loads or creates the host's key for joining the cluster. The key is kept until the join
+    /// completes, because an interrupted join can reuse its token only with the same key.
     /// </summary>
     /// <exception cref="IOException">The key cannot be read or written.</exception>
     /// <exception cref="CryptographicException">

@@ -4,8 +4,9 @@ using Waverless.Runtime;
 namespace Waverless.Hosting.Packages;
 
 /// <summary>
-/// Folders with the files that functions can read, one folder per app. Deploying a package copies
-/// its <c>files/</c> folder there and keeps other files that are in the app's folder.
+/// Manages one folder per app for the files that its functions can read. A deployment copies the
+/// contents of the package's <c>files/</c> folder into the app's folder. Other files in the app's
+/// folder are kept.
 /// </summary>
 internal sealed class AppFiles(Func<string> folder)
 {

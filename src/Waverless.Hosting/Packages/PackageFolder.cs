@@ -37,8 +37,8 @@ internal sealed class PackageFolder(
     /// </summary>
     /// <param name="package">Version to make current.</param>
     /// <param name="replacedHash">
-    /// Content hash of the app version that comes with the host and that the upload replaces. Null if
-    /// there is none.
+    /// Content hash of the host's bundled app version, which the upload replaces. Null if there is
+    /// no bundled version.
     /// </param>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public async Task SwitchAsync(AppPackage package, string? replacedHash)

@@ -6,9 +6,9 @@ using Waverless.Apps;
 namespace Waverless.Hosting.Packages;
 
 /// <summary>
-/// Stores the partition settings of the apps next to the uploaded packages, so that they are part
-/// of backups. A node outside a cluster stores only the settings of apps that have had several
-/// partitions. Thread-safe.
+/// Stores the partition settings of apps. The file is next to the uploaded packages, so backups
+/// include it. A standalone node omits apps that have never had more than one partition.
+/// Thread-safe.
 /// </summary>
 /// <param name="folder">Folder of the uploaded packages.</param>
 /// <param name="logger">The logger.</param>

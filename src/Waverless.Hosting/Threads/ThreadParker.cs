@@ -1,9 +1,9 @@
 namespace Waverless.Hosting.Threads;
 
-/// <summary>Lets one thread sleep until the thread is allowed to run work or must exit.</summary>
+/// <summary>Blocks one thread until it may run work or must exit.</summary>
 /// <remarks>
-/// Each <see cref="Reset"/> is followed by exactly one wake-up. The thread must consume that
-/// wake-up before it sleeps again, because the wake-up would otherwise end the next sleep.
+/// Each <see cref="Reset"/> is followed by exactly one wake-up signal. The thread must consume the
+/// signal. Otherwise, its next wait would end too early.
 /// </remarks>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design",

@@ -40,8 +40,8 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     public static ViewQuery One(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
 
     /// <summary>
-    /// Returns a query that makes each node report the state of its triggers. Each node first waits
-    /// for the cluster-wide pause or resume command with revision <paramref name="said"/>.
+    /// Creates a query for the trigger state of each node. A node responds after it has applied the
+    /// cluster-wide pause or resume command with revision <paramref name="said"/>.
     /// </summary>
     public static ViewQuery All(ulong said) => ViewQuery.Empty.With(Said, $"{said}");
 

@@ -3,9 +3,9 @@ using Waverless.Processes.Starting;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Files that one process creates to make the starts of later processes faster. They contain code
-/// but no data from the process's memory, and they are valid on all nodes that run the same app
-/// version with the same runtime.
+/// Startup cache files, which one process creates so that later processes start faster. The files
+/// contain only code, never process data. They are valid on any node with the same app version and
+/// runtime.
 /// </summary>
 internal interface IStartFiles
 {

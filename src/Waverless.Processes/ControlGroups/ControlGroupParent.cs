@@ -119,12 +119,13 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Returns whether processes can be added to children of the node's control group. Linux allows
-    /// this only if the parent group contains no processes or is the root group (which has no
-    /// <c>cgroup.type</c> file). If necessary, this method tries to move the node out of its group.
-    /// Enabling a controller is not a sufficient test, because some can be enabled in a non-empty
-    /// group.
+    /// Returns whether processes can be added to children of the node's control group. Tries to
+    /// move the node out of its group if necessary.
     /// </summary>
+    /// <remarks>
+    /// Linux requires the parent group to be empty or to be the root group. The root group has no
+    /// <c>cgroup.type</c> file. Enabling a controller does not prove that a group is empty.
+    /// </remarks>
     private static bool IsFree(string own) =>
         !File.Exists(Path.Combine(own, "cgroup.type"))
         || Words(own, "cgroup.procs").Length == 0

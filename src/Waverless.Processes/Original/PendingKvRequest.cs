@@ -12,9 +12,9 @@ namespace Waverless.Processes.Original;
 internal sealed record PendingKvRequest(int Task, ulong Call, KvRequest Request)
 {
     /// <summary>
-    /// Id of the last request that this request was translated to. One request of the original
-    /// library can become several requests of the current protocol, and the answer to the last one
-    /// completes it.
+    /// Id of the last translated request. A request from the original library can be translated
+    /// into several requests of the current protocol. The response to the last of them completes
+    /// the original request.
     /// </summary>
     public ulong LastId { get; set; }
 

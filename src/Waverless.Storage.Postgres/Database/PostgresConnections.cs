@@ -24,11 +24,11 @@ internal sealed class PostgresConnections : IAsyncDisposable
     private readonly NpgsqlDataSource _source;
 
     /// <param name="connectionString">
-    /// Connection string of Npgsql. With several hosts, the one that accepts writes is used.
+    /// Npgsql connection string. If it lists several hosts, the writable host is used.
     /// </param>
     /// <param name="isOfFunctions">
-    /// Whether functions use the connections. The state that a function has set, such as a search
-    /// path, is then reset when the connection is closed.
+    /// Whether functions use the connections. If true, session state such as the search path is
+    /// reset when a connection is closed.
     /// </param>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public PostgresConnections(string connectionString, bool isOfFunctions = false)

@@ -5,11 +5,12 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Records which events were accepted from the outboxes of other partitions, so that each event is
-/// accepted only once. The latest events of each source partition are recorded individually, and all
-/// older events count as accepted. This is safe because senders deliver events in order, so the older
-/// events have all been delivered. Not thread-safe.
+/// Detects duplicate events from the outboxes of other partitions. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// Only the latest events of each source partition are recorded. Older events are treated as
+/// duplicates, because senders deliver events in order.
+/// </remarks>
 internal sealed class AcceptedEvents
 {
     /// <summary>

@@ -18,8 +18,8 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// Functions that have ever had events, listed separately for each event state. For ready events,
-    /// the positions at which reads start are also stored, one for each priority.
+    /// For each event state, the functions that have ever had events. The entries for ready events
+    /// also store one read start position per priority.
     /// </summary>
     Functions = 4,
 

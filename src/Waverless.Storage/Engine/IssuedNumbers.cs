@@ -4,12 +4,11 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Partition numbers that a store has issued. A number is never issued twice, even after a crash,
-/// because data of a deleted partition stays in the files until they are compacted.
+/// Tracks the partition numbers that a store has issued. Numbers are never reused, even after a
+/// crash, because a deleted partition's data stays on disk until compaction.
 /// </summary>
 /// <param name="Last">
-/// Highest number among the deleted partitions. The numbers of existing partitions are stored with
-/// their names.
+/// Highest number of a deleted partition. Existing partitions store their own numbers.
 /// </param>
 /// <param name="ReusedMax">
 /// Highest number that an earlier Waverless version may have issued twice. 0 if there is none.
@@ -19,11 +18,13 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
     private const int Bytes = 2 * sizeof(uint);
 
     /// <summary>
-    /// Reads the record of the partition numbers that a store has issued. Stores of earlier Waverless
-    /// versions lack this record, so it is created from the highest partition number in their files.
-    /// If such a store was part of a cluster, all its partition numbers are marked as possibly
-    /// reused.
+    /// Reads the record of issued partition numbers, or creates the record if it is missing.
     /// </summary>
+    /// <remarks>
+    /// Earlier Waverless versions did not write the record. For their stores, it is derived from
+    /// the highest partition number in the files. If the store was part of a cluster, all its
+    /// numbers are marked as possibly reused.
+    /// </remarks>
     /// <param name="keyspace">The store.</param>
     /// <param name="highestInFiles">
     /// Returns the highest number in the files, including deleted records.

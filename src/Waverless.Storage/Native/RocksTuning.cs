@@ -15,21 +15,23 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     private const long KeptByAllocatorMax = 32 * Mebibyte;
 
     /// <summary>
-    /// Size in bytes of the memory blocks that a write buffer allocates. Large blocks save memory,
-    /// because the C allocator returns them to the operating system after a flush, whereas it keeps
-    /// small blocks. The size is 5/8 of the write buffer, so two blocks hold a full buffer with
-    /// little waste. If blocks of that size are too small to be returned, the value is 0, which
-    /// selects RocksDB's default of 1 MiB.
+    /// Block size in bytes for write buffer allocations. 0 selects RocksDB's default of 1 MiB.
     /// </summary>
+    /// <remarks>
+    /// The C allocator returns only large blocks to the operating system after a flush. The size is
+    /// 5/8 of the write buffer, so two blocks hold a full buffer. If that size is too small to be
+    /// returned, the default is used.
+    /// </remarks>
     public long ArenaBlockBytes =>
         WriteBufferBytes * 5 / 8 is > KeptByAllocatorMax and var bytes ? bytes : 0;
 
     /// <summary>
-    /// Binary logarithm of the number of shards of the block cache. Each shard has its own lock. A
-    /// shard must be large enough for the filter of a table, which takes 10 bits per key, or 5 MB
-    /// for 4 million small keys. A filter that does not fit is read from disk and decoded for every
-    /// read of a key.
+    /// Base-2 logarithm of the number of block cache shards. Each shard has its own lock.
     /// </summary>
+    /// <remarks>
+    /// A table's filter must fit into one shard. Otherwise, every key lookup reads the filter from
+    /// disk. A filter takes 10 bits per key, or 5 MB for 4 million keys.
+    /// </remarks>
     public int CacheShardBits =>
         (int)Math.Clamp(long.Log2(Math.Max(1, BlockCacheBytes / CacheShardBytesMin)), 0, 6);
 

@@ -16,9 +16,8 @@ using Waverless.Transport.Protocol.Protos;
 namespace Waverless.Transport.Joining;
 
 /// <summary>
-/// Accepts nodes that join the cluster with a one-time token, on a separate TCP port with TLS 1.3.
-/// Clients with an unknown token get no response. Clients whose token has expired or was already
-/// used get a response with this reason. Thread-safe.
+/// Accepts join requests on a separate TCP port with TLS 1.3. Each request needs a one-time token.
+/// An unknown token gets no response. An expired or used token gets an error response. Thread-safe.
 /// </summary>
 public sealed class JoinEndpoint : IAsyncDisposable
 {

@@ -5,7 +5,8 @@ namespace Waverless.Wasm.Engine;
 /// Maximum number of instances. 0 if there is no pool and memory is allocated on demand.
 /// </param>
 /// <param name="SlotBytes">
-/// Address space of one memory in bytes, which is also its maximum size.
+/// Address space reserved for each instance's memory, in bytes. The memory cannot grow beyond this
+/// size.
 /// </param>
 internal readonly record struct PoolPlan(int Slots, ulong SlotBytes)
 {

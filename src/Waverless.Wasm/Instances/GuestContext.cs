@@ -257,9 +257,9 @@ internal sealed unsafe class GuestContext : IDisposable
     }
 
     /// <summary>
-    /// Resets the context after the guest has called <c>proc_exit</c> or has trapped, so that a new
-    /// instance can run the invocation. Returns false if a host function or the deadline has ended
-    /// the guest.
+    /// Resets the context after a trap or a <c>proc_exit</c> call, so that a new instance can run
+    /// the invocation. Returns false if the guest was stopped by a host function or by the
+    /// deadline.
     /// </summary>
     internal bool TryBeginAgain(in NativeFailure failure)
     {

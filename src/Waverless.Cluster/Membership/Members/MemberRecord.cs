@@ -1,13 +1,13 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// A claim about a node: the node's state as reported by one member of the cluster. Claims about the
-/// same node are ordered by boot number, incarnation and health. All members that have received the
-/// same claims agree on the latest one, regardless of the order in which the claims arrived.
+/// The state of a node, as claimed by one cluster member. Claims about a node are ordered by boot
+/// number, incarnation and health, so their order of arrival does not matter.
 /// </summary>
 /// <param name="Boot">The boot number of the node. It is higher after each restart.</param>
 /// <param name="Incarnation">
-/// A counter that only the node itself raises, when it refutes a claim or changes its profile.
+/// A counter that the node increments when it refutes a claim or changes its profile. Other nodes
+/// never increment the counter.
 /// </param>
 /// <param name="Health">The claimed health of the node.</param>
 /// <param name="Profile">The profile that the node has announced.</param>

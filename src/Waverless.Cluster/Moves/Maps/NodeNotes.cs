@@ -9,8 +9,8 @@ using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// The data that a node stores about itself and its cluster: the latest placement map, the id of the
-/// store, and a counter that is used to detect an outdated copy of the store. Thread-safe.
+/// Persists a node's cluster state: the latest placement map, the store id, and a counter for
+/// detecting outdated copies of the store. Thread-safe.
 /// </summary>
 /// <param name="transfer">The node's store.</param>
 /// <param name="engine">The engine of this store. It must be open before the data is read.</param>

@@ -5,11 +5,12 @@ using System.Text;
 namespace Waverless.Apps.Packaging;
 
 /// <summary>
-/// Computes the content hash of a package. Files are hashed in the order of their paths, and each
-/// part is preceded by its length. The hash therefore does not depend on how the content was
-/// packed. The parsed manifest is hashed in addition to the manifest file, because apps that
-/// consist of delegates have no such file.
+/// Computes the content hash of a package. The hash does not depend on how the files were packed.
 /// </summary>
+/// <remarks>
+/// Files are hashed in path order, each with a length prefix. The parsed manifest is also hashed,
+/// because an app made of delegates has no manifest file.
+/// </remarks>
 internal static class PackageHash
 {
     private const string Version = "waverless-package-1";

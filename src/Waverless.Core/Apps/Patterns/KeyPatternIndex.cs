@@ -48,11 +48,14 @@ internal sealed class KeyPatternIndex
     }
 
     /// <summary>
-    /// Enumerates the functions that are triggered by changes of a key, in a fixed order. Each
-    /// function appears at most once for writes and at most once for deletions. If both a
-    /// <see cref="KeyTriggerKind.Set"/> and a <see cref="KeyTriggerKind.New"/> trigger match, only
-    /// the former appears. The caller must skip triggers whose kind does not match the change.
+    /// Enumerates the triggers that match a key, in a fixed order. The caller must skip triggers
+    /// whose kind does not match the change.
     /// </summary>
+    /// <remarks>
+    /// Each function appears at most once for writes and once for deletions. A
+    /// <see cref="KeyTriggerKind.Set"/> trigger takes precedence over a
+    /// <see cref="KeyTriggerKind.New"/> trigger.
+    /// </remarks>
     public Matches Find(ReadOnlySpan<byte> key) => new(_root, key);
 
     private static void SetRivals(TriggerTarget[] sorted)

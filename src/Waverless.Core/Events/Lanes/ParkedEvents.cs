@@ -2,12 +2,12 @@ using System.Collections.Concurrent;
 
 namespace Waverless.Events;
 
-/// <summary>
-/// Contains the parked events of a node (<c>on_poison: park</c>). A parked event has no attempts
-/// left. It blocks later events with the same ordering key until a user replays or drops it. Its
-/// record has a due time in the distant future, so that the ordering key stays blocked after a
-/// restart. Thread-safe.
-/// </summary>
+/// <summary>Tracks the parked events of a node (<c>on_poison: park</c>). Thread-safe.</summary>
+/// <remarks>
+/// A parked event has no attempts left. It blocks its ordering key until a user replays or drops
+/// the event. The event is stored with a due time in the distant future, so the key stays blocked
+/// after a restart.
+/// </remarks>
 internal sealed class ParkedEvents(int countMax)
 {
     /// <summary>Due time of parked events: the last millisecond of the year 9999.</summary>

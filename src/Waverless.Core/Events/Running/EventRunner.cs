@@ -189,9 +189,8 @@ internal sealed class EventRunner(
     {
         if (!function.Statistics.IsQuick)
         {
-            // Earlier events may have finished without being marked as complete in the store yet. A
-            // quick function marks them as part of its own commit. This function may run for a long
-            // time, so mark them now.
+            // Store the completions of earlier events now. They are normally written with the next
+            // function's commit, but this function may run for a long time.
             lane.Inbox.StartFlush();
         }
 
@@ -230,12 +229,11 @@ internal sealed class EventRunner(
         }
     }
 
-    /// <summary>
-    /// Handles an event whose function is not in the catalog. The event becomes a dead letter, with
-    /// two exceptions. If the node is stopping, the event stays in the store for the next start. If
-    /// the node has not yet received all deployments of its cluster, the event waits, because the
-    /// function may be deployed on other nodes.
-    /// </summary>
+    /// <summary>Turns an event into a dead letter because its function is not deployed.</summary>
+    /// <remarks>
+    /// If the node is stopping, the event stays in the store instead. If the node may still receive
+    /// the app from its cluster, the event is postponed.
+    /// </remarks>
     private ValueTask GoneAsync(FunctionLane lane, PendingEvent pending)
     {
         if (IsOver(lane))

@@ -168,9 +168,8 @@ internal sealed partial class EventSettlement(
     }
 
     /// <summary>
-    /// Returns whether the outcome must be ignored, because this node has lost the partition and
-    /// the invocation did not commit the completion of the events. The events run again on the new
-    /// owner.
+    /// Returns whether this node lost the partition before the invocation completed its events. If
+    /// so, the outcome must be ignored, and the new owner runs the events again.
     /// </summary>
     private static bool HasMoved(FunctionLane lane, in FunctionOutcome? outcome) =>
         lane.Inbox.Ownership.IsOver && outcome is not { CompletionCommitted: true };

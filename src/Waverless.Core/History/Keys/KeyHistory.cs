@@ -52,8 +52,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
             };
         }
 
-        // The change log contains no change of the key up to the requested time. The key's current
-        // value may still be the result, if that value is older than the oldest record in the log.
+        // The change log has no entry for the key up to the requested time. The current value may
+        // still apply if it was written before the log starts.
         if (
             now.Found
             && now.Number <= found.Floor

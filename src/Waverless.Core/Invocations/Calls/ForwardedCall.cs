@@ -3,8 +3,8 @@ namespace Waverless.Invocations;
 /// <summary>Outcome of sending a call to other nodes.</summary>
 /// <param name="Result">The result. Null if the call should run on this node.</param>
 /// <param name="Doubt">
-/// Result of an attempt that may have had effects although its node did not respond. Null if there
-/// was none.
+/// Result of an attempt that got no response and may have taken effect. Null if there was no such
+/// attempt.
 /// </param>
 internal readonly record struct ForwardedCall(
     InvocationResult? Result,
@@ -12,10 +12,9 @@ internal readonly record struct ForwardedCall(
 )
 {
     /// <summary>
-    /// Returns the result to report after the call was retried. This is <paramref name="later"/>,
-    /// unless the retry was refused and an earlier attempt may have had effects. In that case, the
-    /// method returns <see cref="Doubt"/>, because a refusal would imply that the call had no
-    /// effects.
+    /// Returns the result to report after a retry, normally <paramref name="later"/>. If the retry
+    /// was rejected, <see cref="Doubt"/> takes precedence when it is set. A rejection would wrongly
+    /// imply that the call had no effect.
     /// </summary>
     public InvocationResult Or(InvocationResult later) =>
         Doubt is { } doubt && IsRefusal(later.Status) ? doubt : later;

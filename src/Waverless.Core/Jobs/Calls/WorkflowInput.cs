@@ -53,8 +53,8 @@ internal enum WorkflowInputKind
 /// <param name="Step">Number of the step that the message belongs to. 0 if there is none.</param>
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">
-/// For a response, its media type, status and headers. For a new workflow, its
-/// <see cref="ReplyAddress"/>. Null if there is none.
+/// Media type, status and headers if the message is a response. The <see cref="ReplyAddress"/> if
+/// the message starts a workflow. Null if there is no such data.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,

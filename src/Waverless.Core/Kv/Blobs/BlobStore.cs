@@ -77,8 +77,8 @@ internal sealed class BlobStore(
     }
 
     /// <summary>
-    /// Opens a value that a transaction has read, so that it can be read in chunks. Returns null if
-    /// the key has changed since.
+    /// Opens a chunked reader for a value that a transaction has already read. Returns null if the
+    /// key has changed since that read.
     /// </summary>
     /// <param name="partition">Partition of the key.</param>
     /// <param name="key">The key.</param>

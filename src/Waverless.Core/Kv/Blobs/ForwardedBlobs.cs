@@ -2,14 +2,14 @@ namespace Waverless.Kv;
 
 /// <summary>Describes how a commit of another node affects the blobs of this node.</summary>
 /// <param name="Named">
-/// Id of the blob that the commit assigns to a key as its value. Null if there is none.
+/// Id of the blob that becomes the value of a key. Null if there is none.
 /// </param>
 /// <param name="Doomed">Whether the commit marks a blob for deletion.</param>
 internal readonly record struct ForwardedBlobs(KvKey? Named, bool Doomed)
 {
     /// <summary>
-    /// Examines a commit from another node before the commit is applied. For each blob that the
-    /// commit writes, renews the blob's lease and records the key to which the blob belongs.
+    /// Renews the lease and records the key of each blob that a forwarded commit writes. Call this
+    /// method before the commit is applied.
     /// </summary>
     /// <param name="partition">Partition that the commit changes.</param>
     /// <param name="commit">The commit.</param>

@@ -1,9 +1,8 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Connects the commit pipeline with the event queues. Provides pending completions, which are
-/// operations that mark events as processed. The pipeline also calls this interface before new events
-/// are written.
+/// Connects the commit pipeline to the event queues. The pipeline uses this interface to collect
+/// completions and to announce new events. A completion marks an event as processed.
 /// </summary>
 internal interface ICompletionSource
 {
@@ -14,8 +13,8 @@ internal interface ICompletionSource
     ICompletions? TakeInto(Commit commit, PartitionId partition);
 
     /// <summary>
-    /// Called before a commit that creates an event is written. The event queue of the triggered
-    /// function can then wake a thread in advance.
+    /// Notifies a function's event queue that an event is about to be committed, so that the queue
+    /// can wake a thread in advance.
     /// </summary>
     /// <param name="partition">Partition of the commit and the event.</param>
     /// <param name="function">Name of the function in UTF-8.</param>

@@ -1,11 +1,13 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// A storage engine that can announce the events of a commit before the commit is durable. A function
-/// may process such an event early only if its sole effects are commits to the same partition. This
-/// is safe because those commits fail if the announced commit is lost. Other functions must wait
-/// until the announced commit is durable.
+/// A storage engine that can announce a commit's events before the commit is durable.
 /// </summary>
+/// <remarks>
+/// A function may start early only if its sole effect is to commit to the same partition. Its
+/// commits then fail if the announced commit is lost. Other functions must wait until the announced
+/// commit is durable.
+/// </remarks>
 internal interface IEarlyEvents
 {
     /// <summary>

@@ -34,10 +34,10 @@ public sealed partial class FunctionBuilder
     /// <summary>Adds a trigger for requests with an HTTP method and a route.</summary>
     /// <param name="verb">HTTP method.</param>
     /// <param name="route">
-    /// ASP.NET Core route template, such as <c>employees/{id:int}/claims</c>. In the app <c>hr</c>, this
-    /// route matches <c>/hr/employees/7/claims</c>, and an empty route matches <c>/hr</c>. A route that
-    /// begins with a slash is not prefixed with the app's name. Route values are passed to the function's
-    /// parameters with the same names.
+    /// ASP.NET Core route template. The route is prefixed with the app name unless it begins with a
+    /// slash. For example, in the app <c>hr</c>, <c>employees/{id:int}</c> matches
+    /// <c>/hr/employees/7</c>, and an empty route matches <c>/hr</c>. Route values are bound to the
+    /// function's parameters by name.
     /// </param>
     public FunctionBuilder Http(HttpVerb verb, string route)
     {

@@ -28,8 +28,8 @@ internal sealed class OpenStep(HistoryItem item)
     public int? AttemptsMax { get; init; }
 
     /// <summary>
-    /// Delegate that validates the data of an event. It returns the reason why the data is invalid,
-    /// or null for valid data. If no delegate is set, any data is accepted.
+    /// Validates the data of an event. Returns an error message, or null if the data is valid. If
+    /// this property is null, any data is accepted.
     /// </summary>
     public Func<ReadOnlyMemory<byte>, string?>? Refuse { get; init; }
 

@@ -3,10 +3,9 @@ using Waverless.Apps;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>
-/// Controls the calls that one invocation makes to its host. Reads and writes run one at a time, in
-/// the order in which they were made. Function calls, locks and log calls run concurrently. After
-/// the gate is closed, all calls fail, because a delegate that ignores its deadline could otherwise
-/// use the host after its invocation has ended.
+/// Controls the calls from one invocation to its host. Reads and writes run one at a time, in
+/// order. Function calls, lock requests and log calls run concurrently. Closing the gate makes all
+/// calls fail, so a function cannot use the host after its invocation has ended.
 /// </summary>
 /// <remarks>
 /// This is a mutable struct, which saves an allocation per invocation. It must never be copied.
