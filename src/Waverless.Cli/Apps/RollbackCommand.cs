@@ -14,12 +14,12 @@ internal static class RollbackCommand
         var app = new Argument<string>("app") { Description = "The app" };
         var version = new Option<string?>("--version")
         {
-            Description = "A version listed by 'waverless apps APP'. Default: the previous version",
+            Description = "A version from 'waverless apps APP'. Default: the previous version",
             HelpName = "HASH",
         };
         return new ToolCommand(
             "rollback",
-            "Rolls an app back to an earlier version",
+            "Returns to an earlier version of an app",
             "waverless rollback shop"
         )
         {

@@ -16,7 +16,7 @@ internal static class DrainCommand
         };
         return new ToolCommand(
             "drain",
-            "Prepares a node for shutdown by finishing its work and moving its data",
+            "Finishes the work of a node and moves its data, so that it can be stopped",
             "waverless drain 4"
         )
         {

@@ -14,7 +14,7 @@ internal static class LocksCommand
     public static Command Create() =>
         ListCommand.Create(
             "locks",
-            "Lists held locks and the number of calls waiting for each",
+            "Lists the held locks and how many calls wait for them",
             "waverless locks --app shop",
             "locks",
             TableOf,

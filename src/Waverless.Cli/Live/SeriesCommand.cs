@@ -18,7 +18,7 @@ internal static class SeriesCommand
         };
         return new ToolCommand(
             "series",
-            "Shows recent calls, failures and latencies over time",
+            "Shows calls, failures and latencies over the last minutes",
             "waverless series --app shop --minutes 60"
         )
         {

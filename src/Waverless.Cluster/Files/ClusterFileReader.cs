@@ -214,7 +214,7 @@ internal sealed class ClusterFileReader
         {
             _errors.Add(
                 entry.Value,
-                $"the 'spec' of node {node.Name} contains neither master nor worker",
+                $"'spec' of node {node.Name} has no master or worker",
                 "master, worker or both"
             );
         }

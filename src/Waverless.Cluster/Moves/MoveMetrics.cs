@@ -21,12 +21,12 @@ internal sealed class MoveMetrics
         _bytes = meter.CreateCounter<long>(
             MoveTelemetry.Bytes,
             "By",
-            "Size of the records that moved away from the node."
+            "Bytes of records that moved away from the node."
         );
         _pause = meter.CreateHistogram(
             MoveTelemetry.Pause,
             "s",
-            "Time that commits waited for a move to finish.",
+            "Time for which commits waited for the end of a move.",
             tags: null,
             TimeBuckets.FromMilliseconds
         );

@@ -38,7 +38,7 @@ internal sealed class TransactionMetrics
                 return new[] { Of("held", held), Of("waiting", waiting) };
             },
             "{lock}",
-            "Locks that are held or awaited."
+            "Locks that are held or waited for."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.TransactionTurns,

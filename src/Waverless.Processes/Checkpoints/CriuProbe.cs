@@ -36,7 +36,7 @@ internal static class CriuProbe
                         or UnauthorizedAccessException
             )
         {
-            return $"the CRIU test failed: {e.Message}";
+            return $"the test of CRIU failed: {e.Message}";
         }
         finally
         {

@@ -204,7 +204,7 @@ internal sealed class FunctionTransaction(
             DatabaseFailure.Of(e, connection)
                 ?? new TransactionFailure(
                     InvocationStatus.Failed,
-                    $"The function's database transaction could not be committed: {e.Message}"
+                    $"Its database transaction could not be committed: {e.Message}"
                 )
         );
 

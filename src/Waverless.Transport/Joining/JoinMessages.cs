@@ -40,7 +40,7 @@ internal static class JoinMessages
         {
             throw new JoinException(
                 JoinError.NotTrusted,
-                $"A join message has {length} bytes; expected 1 to {BytesMax}."
+                $"A message has {length} bytes, expected 1 to {BytesMax}."
             );
         }
 

@@ -30,7 +30,7 @@ internal sealed class ClusterRoutes(NodeAccess node)
                 : ProblemWriter.WriteAsync(
                     context,
                     StatusTable.NotClustered,
-                    "This node is not in a cluster. To run it in a cluster, configure "
+                    "This node is not in a cluster; expected a node whose configuration sets "
                         + "'Waverless:ClusterFile' or 'Waverless:Nodes'."
                 );
 
