@@ -423,7 +423,11 @@ internal sealed class MemoryTransport(
             if (!entered || IsClosed)
             {
                 return Refusal(to, 0)
-                    ?? Error(to, TransportErrorCode.ConnectionLost, "stopped while a message to it waited");
+                    ?? Error(
+                        to,
+                        TransportErrorCode.ConnectionLost,
+                        "stopped while a message to it waited"
+                    );
             }
 
             var body = message.Body.ToArray();
