@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Waverless.Cluster.Calls;
 using Waverless.Cluster.Cascades;
 using Waverless.Cluster.Deployment;

@@ -1,5 +1,4 @@
 using System.Numerics;
-using Waverless.Binary;
 
 namespace Waverless.Scheduling;
 
