@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -20,8 +21,8 @@ internal sealed class MaintenanceRoutes(
     private static readonly string[] Post = [HttpMethods.Post];
 
     private readonly string? _backupFolder = options.BackupFolder;
-    private int _checks;
-    private int _backups;
+    private readonly StrongBox<int> _checks = new();
+    private readonly StrongBox<int> _backups = new();
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
@@ -29,37 +30,46 @@ internal sealed class MaintenanceRoutes(
             "/_waverless/api/v1/integrity-check",
             Post,
             guard.Protect(
-                StoreFailures.Answered(async context =>
-                {
-                    try
-                    {
-                        await CheckAsync(context, Interlocked.Increment(ref _checks));
-                    }
-                    finally
-                    {
-                        Interlocked.Decrement(ref _checks);
-                    }
-                })
+                StoreFailures.Answered(context => CountAsync(context, _checks, CheckAsync))
             )
         );
         routes.MapMethods(
             "/_waverless/api/v1/backups",
             Post,
             guard.Protect(
-                async context =>
-                {
-                    try
-                    {
-                        await BackUpAsync(context, Interlocked.Increment(ref _backups));
-                    }
-                    finally
-                    {
-                        Interlocked.Decrement(ref _backups);
-                    }
-                },
+                context => CountAsync(context, _backups, BackUpAsync),
                 ManagementRole.Deploy
             )
         );
+    }
+
+    /// <summary>
+    /// Counts a request as running until its response starts. A client that has the response can
+    /// therefore send the next request at once.
+    /// </summary>
+    private static async Task CountAsync(
+        HttpContext context,
+        StrongBox<int> running,
+        Func<HttpContext, int, Task> answer
+    )
+    {
+        var isCounted = 1;
+        context.Response.OnStarting(() =>
+        {
+            Release();
+            return Task.CompletedTask;
+        });
+        try
+        {
+            await answer(context, Interlocked.Increment(ref running.Value));
+        }
+        finally
+        {
+            Release();
+        }
+
+        void Release() =>
+            Interlocked.Add(ref running.Value, -Interlocked.Exchange(ref isCounted, 0));
     }
 
     private async Task CheckAsync(HttpContext context, int count)

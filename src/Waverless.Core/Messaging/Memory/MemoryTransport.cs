@@ -423,11 +423,7 @@ internal sealed class MemoryTransport(
             if (!entered || IsClosed)
             {
                 return Refusal(to, 0)
-                    ?? Error(
-                        to,
-                        TransportErrorCode.ConnectionLost,
-                        "stopped while a message to it waited"
-                    );
+                    ?? Error(to, TransportErrorCode.ConnectionLost, "stopped while a post waited");
             }
 
             var body = message.Body.ToArray();
