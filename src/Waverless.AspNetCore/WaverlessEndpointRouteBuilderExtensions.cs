@@ -49,7 +49,7 @@ public static class WaverlessEndpointRouteBuilderExtensions
         if (known?.IsService(typeof(IFunctionInvoker)) == false)
         {
             throw new InvalidOperationException(
-                "MapWaverless() requires the node that AddWaverless() adds; expected "
+                "MapWaverless() requires the Waverless services. Call "
                     + "'builder.Services.AddWaverless(...)' before the host is built."
             );
         }

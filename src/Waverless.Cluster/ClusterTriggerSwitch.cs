@@ -190,5 +190,5 @@ internal sealed class ClusterTriggerSwitch(
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private static StorageException Unreachable(string? reason) =>
-        new(StorageError.Unavailable, reason ?? "The cluster's metadata did not respond.");
+        new(StorageError.Unavailable, reason ?? "The cluster's metadata store did not respond.");
 }

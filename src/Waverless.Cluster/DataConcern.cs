@@ -58,7 +58,7 @@ internal sealed record DataConcern(string Code, string Text)
         return follower.Awaited is { IsEmpty: false } awaited
             ? new(
                 NodesAwaited,
-                "The cluster waits for the first start of nodes "
+                "The cluster is waiting for the first start of nodes "
                     + $"{string.Join(", ", awaited)}, because they may have data. Start them, or set "
                     + "'Waverless:AcceptDataLoss' to true to continue without them."
             )

@@ -14,7 +14,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor NoClass = Error(
         "WVL002",
         "Trigger outside a class with functions",
-        "The method '{0}' has a trigger, but its class has no [Functions(\"app\")]; without it, "
+        "The method '{0}' has a trigger, but its class has no [Functions(\"app\")] attribute, so "
             + "the method is not a function"
     );
 
@@ -136,13 +136,13 @@ internal static class Rules
     public static readonly DiagnosticDescriptor WorkflowClock = Warning(
         "WVL022",
         "Workflow code reads the clock",
-        "'{0}' returns a different time whenever the workflow continues; use '{1}.Now'"
+        "'{0}' returns a different time on each replay of the workflow; use '{1}.Now'"
     );
 
     public static readonly DiagnosticDescriptor WorkflowRandom = Warning(
         "WVL023",
         "Workflow code creates a random value",
-        "'{0}' returns a different value whenever the workflow continues; {1}"
+        "'{0}' returns a different value on each replay of the workflow; {1}"
     );
 
     public static readonly DiagnosticDescriptor WorkflowThread = Warning(
@@ -160,7 +160,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor WorkflowEffect = Warning(
         "WVL026",
         "Workflow code has I/O outside of a step",
-        "'{0}' is not recorded and runs again whenever the workflow continues; {1}"
+        "'{0}' is not recorded and runs again on each replay of the workflow; {1}"
     );
 
     public static readonly DiagnosticDescriptor ContextInStep = Warning(

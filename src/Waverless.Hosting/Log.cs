@@ -118,7 +118,7 @@ internal static partial class Log
     [LoggerMessage(
         4033,
         LogLevel.Warning,
-        "The indexes or the migration of {Entity} in app '{App}' are not complete. Until they are, "
+        "Indexing or migration of {Entity} in app '{App}' is incomplete. Until it completes, "
             + "queries read all entities. If a stored value is invalid, correct it and restart the host."
     )]
     public static partial void IndexNotBuilt(

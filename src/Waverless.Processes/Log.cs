@@ -7,7 +7,7 @@ namespace Waverless.Processes;
 [ExcludeFromCodeCoverage]
 internal static partial class Log
 {
-    [LoggerMessage(6000, LogLevel.Information, "App {App}: process {Pid} ready in {Ms:F0} ms.")]
+    [LoggerMessage(6000, LogLevel.Information, "App {App}: process {Pid} was ready in {Ms:F0} ms.")]
     internal static partial void Started(ILogger logger, string app, uint pid, double ms);
 
     [LoggerMessage(6001, LogLevel.Error, "App {App}: its process did not become ready. {Reason}")]
@@ -23,7 +23,7 @@ internal static partial class Log
     [LoggerMessage(
         6003,
         LogLevel.Error,
-        "App {App}: its process did not respond for {Silence} and is killed."
+        "App {App}: its process did not respond for {Silence} and is being killed."
     )]
     internal static partial void Silent(ILogger logger, string app, TimeSpan silence);
 

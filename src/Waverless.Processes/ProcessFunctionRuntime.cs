@@ -296,5 +296,5 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
         && OriginalLibrary.IsIn(Path.Combine(folder, package.ArtifactPath!));
 
     private static AppRejectedException Reject(string app, string why) =>
-        new(app, AppRejectionCode.ArtifactInvalid, [$"Its artifact is a program, but {why}"]);
+        new(app, AppRejectionCode.ArtifactInvalid, [$"The app is a program, but {why}"]);
 }

@@ -10,17 +10,17 @@ internal static partial class PostgresLogMessages
     [LoggerMessage(
         4500,
         LogLevel.Error,
-        "It is unknown whether a commit to {Partition} is stored, because the database does not "
-            + "respond. The partition is unavailable until the database responds. {Reason}"
+        "The outcome of a commit to {Partition} is unknown, because the database is not "
+            + "responding. The partition is unavailable until the database responds. {Reason}"
     )]
     public static partial void Unresolved(ILogger logger, PartitionId partition, string reason);
 
     [LoggerMessage(
         4501,
         LogLevel.Critical,
-        "The database has lost acknowledged commits of {Partition}: its last revision is {Found}, and "
+        "The database has lost acknowledged commits of {Partition}: its last revision is {Found}, but "
             + "this node has committed revision {Expected}. A standby server that lacked these commits "
-            + "was probably promoted. The node continues with the data of the database."
+            + "was probably promoted. The node continues with the data in the database."
     )]
     public static partial void HistoryLost(
         ILogger logger,

@@ -50,7 +50,7 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
     public bool TriggersPaused => Core.TriggersPaused;
 
     private EngineCore Core =>
-        _core ?? throw new InvalidOperationException("The storage engine was not opened.");
+        _core ?? throw new InvalidOperationException("The storage engine has not been opened.");
 
     /// <summary>Whether the engine simulates a full disk and rejects commits.</summary>
     internal bool IsFull

@@ -59,7 +59,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     public bool TriggersPaused => Core.TriggersPaused;
 
     private EngineCore Core =>
-        _core ?? throw new InvalidOperationException("The storage engine was not opened.");
+        _core ?? throw new InvalidOperationException("The storage engine has not been opened.");
 
     EngineCore ICoreEngine.Core => Core;
 
@@ -135,7 +135,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         {
             (
                 _database
-                ?? throw new InvalidOperationException("The storage engine was not opened.")
+                ?? throw new InvalidOperationException("The storage engine has not been opened.")
             ).Checkpoint(folder);
         }
         catch (RocksDbException e)
@@ -278,7 +278,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     {
         ArgumentException.ThrowIfNullOrEmpty(folder);
         return (
-            _backup ?? throw new InvalidOperationException("The storage engine was not opened.")
+            _backup ?? throw new InvalidOperationException("The storage engine has not been opened.")
         ).RunAsync(folder, beside, ct);
     }
 }

@@ -277,7 +277,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             ? result
             : throw new InvocationRefusedException(
                 result.Status,
-                $"The call of '{request.Function}' ended with {result.Status}: {result.Error}"
+                $"The call to '{request.Function}' ended with {result.Status}: {result.Error}"
             );
     }
 

@@ -61,7 +61,7 @@ public static class WaverlessTestingExtensions
         var session =
             services.GetService<TestSession>()
             ?? throw new InvalidOperationException(
-                "The host is not prepared for tests. Call services.AddWaverlessTesting(), for "
+                "The host is not set up for testing. Call services.AddWaverlessTesting(), for "
                     + "example in ConfigureTestServices."
             );
         return session.HostOf(services);

@@ -145,7 +145,7 @@ internal sealed class WireTransport : ITransport
 
         if (PeerAt(to) is not { } peer)
         {
-            var why = $"{to}: the limit of {_node.Limits.PeersMax} nodes is reached.";
+            var why = $"{to}: the limit of {_node.Limits.PeersMax} nodes has been reached.";
             return new LinkOrError(null, _node.Error(TransportErrorCode.Overloaded, why));
         }
 

@@ -119,7 +119,7 @@ public sealed class ClusterSourceTests
         var failure = Assert.Throws<ClusterSetupException>(() =>
             FromSettings([("ClusterFile", "x.yaml"), ("NodeId", "1"), ("Nodes:1:Addr", "a:1")])
         );
-        Assert.Contains("expected only one of the two", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("Use only one of the two", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -112,7 +112,7 @@ public sealed class RejectionTests
         );
         Assert.Equal(AppRejectionCode.ExportMissing, e.Code);
         Assert.Contains(
-            "does not export a function 'f', which the manifest declares; exported are: g, h",
+            "does not export a function 'f', which the manifest declares. Exported functions: g, h",
             e.Message,
             StringComparison.Ordinal
         );

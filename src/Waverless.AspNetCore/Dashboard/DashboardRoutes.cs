@@ -48,7 +48,7 @@ internal static class DashboardRoutes
             return ProblemWriter.WriteAsync(
                 context,
                 StatusTable.NotFound,
-                $"The dashboard has no file '{file}'. The page is from another version. Reload it."
+                $"The dashboard has no file '{file}'. The page is out of date. Reload the page."
             );
         }
 

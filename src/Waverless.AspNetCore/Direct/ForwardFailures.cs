@@ -29,7 +29,7 @@ internal static class ForwardFailures
             ForwarderError.RequestBodyClient => FailedBody(why),
             ForwarderError.RequestTimedOut => Fail(
                 InvocationStatus.TimedOut,
-                "The app's process did not start to respond in time",
+                "The app's process did not start responding in time",
                 why
             ),
             ForwarderError.RequestCreation or ForwarderError.ResponseHeaders => Fail(

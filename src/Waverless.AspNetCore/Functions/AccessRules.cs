@@ -59,7 +59,7 @@ internal static class AccessRules
         {
             throw new InvalidOperationException(
                 $"The function '{function}' requires the policy '{policy}', which does not exist; "
-                    + "expected a policy that AddAuthorization() adds."
+                    + "expected a policy registered with AddAuthorization()."
             );
         }
     }

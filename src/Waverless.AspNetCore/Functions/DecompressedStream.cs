@@ -74,7 +74,7 @@ internal sealed class DecompressedStream : ReadStream
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)
         {
             throw new IOException(
-                $"The compressed data is truncated or is not valid '{_encoding}', which is the encoding "
+                $"The compressed data is truncated or does not match the encoding '{_encoding}' "
                     + "in the Content-Encoding header.",
                 e
             );

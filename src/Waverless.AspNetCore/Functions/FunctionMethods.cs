@@ -46,7 +46,7 @@ internal static class FunctionMethods
             StatusTable.NotFound,
             function.Manifest.Http.IsEmpty
                 ? $"'{function.Address}' has no http trigger."
-                : $"'{function.Address}' has its own route; expected {string.Join(" or ", own)}."
+                : $"'{function.Address}' has its own route. Use {string.Join(" or ", own)}."
         );
     }
 

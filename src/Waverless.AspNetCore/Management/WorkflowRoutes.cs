@@ -110,7 +110,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         {
             if (!long.TryParse(text, CultureInfo.InvariantCulture, out var number) || number < 0)
             {
-                var why = $"'step={text}' is not a step; expected a step number from the history.";
+                var why = $"'step={text}' is not valid; expected a step number from the history.";
                 return ViewAnswer.Refuse(ViewAnswer.BadRequest, why);
             }
 

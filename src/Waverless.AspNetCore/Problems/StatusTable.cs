@@ -81,7 +81,7 @@ internal static class StatusTable
     public static readonly ProblemKind Deadlock = new(
         409,
         "deadlock",
-        "Functions wait for each other",
+        "Functions are waiting for each other",
         RetryLater: true
     );
     public static readonly ProblemKind LockLost = new(
@@ -119,7 +119,7 @@ internal static class StatusTable
     public static readonly ProblemKind QuotaExceeded = new(
         507,
         "quota_exceeded",
-        "The app's quota is used up"
+        "The app has reached its quota"
     );
     public static readonly ProblemKind NotClustered = new(
         404,
@@ -154,7 +154,7 @@ internal static class StatusTable
     public static readonly ProblemKind NoAuthority = new(
         409,
         "no_authority",
-        "The node does not have the key of the cluster's authority"
+        "The node does not have the private key of the cluster's certificate authority"
     );
     public static readonly ProblemKind JoinPortTaken = new(
         409,
@@ -169,7 +169,7 @@ internal static class StatusTable
     public static readonly ProblemKind MetadataUnavailable = new(
         503,
         "metadata_unavailable",
-        "The cluster's metadata cannot be reached",
+        "The cluster's metadata store is unreachable",
         RetryLater: true
     );
     public static readonly ProblemKind UnknownKey = new(
@@ -195,7 +195,7 @@ internal static class StatusTable
     public static readonly ProblemKind NotSwitched = new(
         409,
         "not_switched",
-        "A node cannot run the version of the app"
+        "A node cannot run the requested app version"
     );
     public static readonly ProblemKind BackupsOff = new(
         404,
@@ -239,7 +239,7 @@ internal static class StatusTable
     public static readonly ProblemKind KeysGuessed = new(
         429,
         "too_many_wrong_keys",
-        "Too many wrong API keys came from this address"
+        "Too many invalid API keys were sent from this address"
     );
     public static readonly ProblemKind RoleMissing = new(
         403,
@@ -321,7 +321,7 @@ internal static class StatusTable
     private static readonly ProblemKind StartFailed = new(
         422,
         "start_failed",
-        "The app's process does not start"
+        "The app's process failed to start"
     );
     private static readonly ProblemKind LimitExceeded = new(
         422,

@@ -14,12 +14,12 @@ internal static class RollbackCommand
         var app = new Argument<string>("app") { Description = "The app" };
         var version = new Option<string?>("--version")
         {
-            Description = "A version from 'waverless apps APP'. Default: the previous version",
+            Description = "A version listed by 'waverless apps APP'. Default: the previous version",
             HelpName = "HASH",
         };
         return new ToolCommand(
             "rollback",
-            "Returns to an earlier version of an app",
+            "Rolls an app back to an earlier version",
             "waverless rollback shop"
         )
         {

@@ -28,7 +28,7 @@ internal static class BenchCommand
     private static readonly Option<int?> Callers = new("--callers")
     {
         Description =
-            "Concurrent callers (1 to 10,000), each making one call at a time. Not with --rate",
+            "Concurrent callers (1 to 10,000), one call at a time each. Cannot be used with --rate",
         HelpName = "N",
     };
 
@@ -129,7 +129,7 @@ internal static class BenchCommand
     {
         var target =
             run.GetOptional(CallArguments.Target)
-            ?? throw ToolException.Usage("There is no target; expected app/function or --profile.");
+            ?? throw ToolException.Usage("No target was given. Specify app/function or --profile.");
         var title = run.Get(Name) ?? target;
         var loads = ReadLoads(run);
         var labels = ReadLabels(run.Get(Labels) ?? []);
@@ -227,7 +227,7 @@ internal static class BenchCommand
         var process = new ProcessUsage(id);
         return await process.ReadAsync(ct) is null
             ? throw ToolException.Usage(
-                $"--pid is {id}; expected a running process on this machine (only on Linux)."
+                $"--pid is {id}; expected the id of a running local process (Linux only)."
             )
             : process;
     }
@@ -253,7 +253,7 @@ internal static class BenchCommand
         if (rates is not null)
         {
             throw ToolException.Usage(
-                "--rate and --callers cannot be combined; expected one of them."
+                "--rate and --callers cannot be combined. Specify only one of them."
             );
         }
 

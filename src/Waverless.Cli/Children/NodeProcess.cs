@@ -60,7 +60,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         catch (TimeoutException)
         {
             await node.DisposeAsync();
-            throw NotStarted($"it was not ready within {ReadyWithin.TotalSeconds} s");
+            throw NotStarted($"it did not become ready within {ReadyWithin.TotalSeconds} s");
         }
         catch
         {

@@ -19,7 +19,7 @@ internal static class CaCommand
 
     private static readonly Argument<string> Folder = new("folder")
     {
-        Description = "The certificate authority's folder. Keep it on a machine without nodes",
+        Description = "The certificate authority's folder. Keep it on a machine that runs no nodes",
     };
 
     private static readonly Option<string> Cluster = new("--cluster")

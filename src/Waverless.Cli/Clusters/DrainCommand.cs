@@ -16,7 +16,7 @@ internal static class DrainCommand
         };
         return new ToolCommand(
             "drain",
-            "Finishes the work of a node and moves its data, so that it can be stopped",
+            "Prepares a node for shutdown by finishing its work and moving its data",
             "waverless drain 4"
         )
         {

@@ -17,7 +17,7 @@ internal static class JoinTokenCommand
         );
         return new ToolCommand(
             "join-token",
-            "Creates a token with which one host can join the cluster",
+            "Creates a one-time token that lets a host join the cluster",
             "waverless join-token --lifetime 2h"
         )
         {

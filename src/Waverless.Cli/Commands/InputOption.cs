@@ -33,7 +33,7 @@ internal static class InputOption
 
         if (text is not null)
         {
-            throw ToolException.Usage($"Both '{text}' and --file are given; expected one of them.");
+            throw ToolException.Usage($"Specify either '{text}' or --file, but not both.");
         }
 
         if (path != "-")

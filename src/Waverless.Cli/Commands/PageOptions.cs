@@ -13,7 +13,7 @@ internal static class PageOptions
     public static Option<string?> After { get; } =
         new("--after")
         {
-            Description = "Continue after this item: the value 'next' of the previous page",
+            Description = "Continue after this item. Pass the 'next' value of the previous page",
             HelpName = "NEXT",
         };
 

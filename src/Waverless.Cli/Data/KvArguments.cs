@@ -20,7 +20,7 @@ internal static class KvArguments
     public static Option<int?> Partition { get; } =
         new("--partition")
         {
-            Description = "The number of the partition. Default: the key's own partition",
+            Description = "The partition number. Default: the key's own partition",
             HelpName = "N",
         };
 

@@ -30,7 +30,7 @@ internal static class KvReads
     public static ToolCommand CreateScan() =>
         new ToolCommand(
             "scan",
-            "Lists keys in order, with the start of their values",
+            "Lists keys in order, with a preview of each value",
             "waverless kv scan shop order_ --limit 20"
         )
         {

@@ -28,7 +28,7 @@ internal static class KvWrites
         var ttl = Durations.Option("--ttl", "The time after which the key expires. Default: never");
         return new ToolCommand(
             "set",
-            "Writes a key, which starts triggered functions",
+            "Writes a key and starts the functions that the change triggers",
             "waverless kv set shop order_17 paid",
             "waverless kv set shop logo --file logo.png --ttl 1d"
         )
@@ -62,7 +62,7 @@ internal static class KvWrites
     public static ToolCommand CreateRemove() =>
         new ToolCommand(
             "rm",
-            "Deletes a key, which starts triggered functions",
+            "Deletes a key and starts the functions that the change triggers",
             "waverless kv rm shop order_17"
         )
         {

@@ -14,7 +14,7 @@ internal static class LocksCommand
     public static Command Create() =>
         ListCommand.Create(
             "locks",
-            "Lists the held locks and how many calls wait for them",
+            "Lists held locks and the number of calls waiting for each",
             "waverless locks --app shop",
             "locks",
             TableOf,

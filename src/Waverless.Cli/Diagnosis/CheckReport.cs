@@ -51,7 +51,7 @@ internal static class CheckReport
         json.WriteStartObject();
         json.WritePropertyName("node");
         node.WriteTo(json);
-        new Finding("answers", Standing.Problem, "The node does not answer.")
+        new Finding("answers", Standing.Problem, "The node is not responding.")
         {
             Means = "Its data is unavailable, and its waiting events are not processed.",
             Fix = "Start the node, or check its log and the network between the nodes.",

@@ -19,7 +19,7 @@ internal static class DeadLetterFilter
     );
     private static readonly Option<TimeSpan?> OlderThan = Durations.Option(
         "--older-than",
-        "Only events that failed longer ago than this"
+        "Only events whose failure is older than this duration"
     );
     private static readonly Option<bool?> Parked = new("--parked")
     {

@@ -12,7 +12,7 @@ internal static class TimersCommand
     public static Command Create() =>
         ListCommand.Create(
             "timers",
-            "Lists timers and delayed messages, the next one first",
+            "Lists timers and delayed messages, earliest first",
             "waverless timers --app shop",
             "timers",
             TableOf,

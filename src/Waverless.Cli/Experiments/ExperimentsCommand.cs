@@ -67,7 +67,7 @@ internal static class ExperimentsCommand
     {
         var command = new ToolCommand(
             "experiments",
-            "Compares the runtimes, and the schedulers of a cluster with a slow network, on this machine",
+            "Compares runtimes and cluster schedulers on this machine, simulating a slow cluster network",
             "waverless experiments --quick",
             "waverless experiments --out experiments.json",
             "waverless experiments --only cluster --bandwidth 50mbit --delay 20ms"
@@ -155,13 +155,13 @@ internal static class ExperimentsCommand
             : Enum.GetValues<ExperimentPart>();
         if (hasRuntime && !parts.Contains(ExperimentPart.Runtimes))
         {
-            throw ToolException.Usage("--runtime has no effect here. Add '--only runtimes'.");
+            throw ToolException.Usage("--runtime applies only to runtimes. Add '--only runtimes'.");
         }
 
         return cluster.Arguments.Length == 0 || parts.Contains(ExperimentPart.Cluster)
             ? parts
             : throw ToolException.Usage(
-                $"'{cluster.Arguments.TrimStart()}' has no effect here. Add '--only cluster'."
+                $"'{cluster.Arguments.TrimStart()}' applies only to the cluster. Add '--only cluster'."
             );
     }
 

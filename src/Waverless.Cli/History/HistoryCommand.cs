@@ -18,7 +18,7 @@ internal static class HistoryCommand
         };
         var command = new ToolCommand(
             "history",
-            "Lists invocations, the newest first, or shows one of them",
+            "Lists invocations, newest first, or shows a single invocation",
             "waverless history --app shop --outcome failed --since 1h",
             "waverless history 01J9ZKQ4"
         )

@@ -13,20 +13,20 @@ internal static class ReplayCommand
 {
     private static readonly Argument<string?> Id = new("id")
     {
-        Description = "The id of an invocation. Default: all that match the options",
+        Description = "The id of an invocation. Default: all invocations that match the options",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private static readonly Option<bool> DryRun = new("--dry-run")
     {
-        Description = "Commit nothing, and show what would be written and sent",
+        Description = "Shows what would be written and sent, without committing anything",
     };
 
     public static Command Create()
     {
         var command = new ToolCommand(
             "replay",
-            "Runs an invocation again, optionally with another input, or all that match the options",
+            "Replays one invocation, optionally with different input, or all matching invocations",
             "waverless replay 01J9ZKQ4 --dry-run",
             "waverless replay 01J9ZKQ4 --file fixed.json",
             "waverless replay --app shop --outcome failed --since 1h"
@@ -69,7 +69,7 @@ internal static class ReplayCommand
         var filters = HistoryFilter.Read(run);
         if (filters.ToString().Length == 0)
         {
-            throw ToolException.Usage("Nothing is selected; expected an id or a filter.");
+            throw ToolException.Usage("No invocations are selected. Specify an id or a filter.");
         }
 
         if (run.Get(DryRun) || run.Get(InputOption.File) is not null)

@@ -19,7 +19,7 @@ internal static class TraceCommand
         var trace = new Argument<string?>("trace")
         {
             Description =
-                "The trace id, from 'history' or 'invoke --json'. Default: lists the latest traces",
+                "The trace id, from 'history' or 'invoke --json'. Omit to list the latest traces",
             Arity = ArgumentArity.ZeroOrOne,
         };
         return new ToolCommand(

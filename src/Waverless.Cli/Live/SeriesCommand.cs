@@ -18,7 +18,7 @@ internal static class SeriesCommand
         };
         return new ToolCommand(
             "series",
-            "Shows calls, failures and latencies over the last minutes",
+            "Shows recent calls, failures and latencies over time",
             "waverless series --app shop --minutes 60"
         )
         {

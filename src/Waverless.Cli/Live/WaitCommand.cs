@@ -29,7 +29,7 @@ internal static class WaitCommand
 
     private static readonly Option<TimeSpan?> Timeout = Durations.Option(
         "--timeout",
-        "The maximum waiting time, after which the exit code is 6. Default: 1m"
+        "The maximum time to wait. Exits with code 6 on timeout. Default: 1m"
     );
 
     public static Command Create() =>
@@ -139,7 +139,7 @@ internal static class WaitCommand
             .FirstOrDefault();
         if (away is not null)
         {
-            return $"node {away} does not answer and may have unfinished work.";
+            return $"node {away} is not responding and may have unfinished work.";
         }
 
         var waiting = overview.Number("backlog") ?? 0;

@@ -118,7 +118,7 @@ internal static class RepairCommand
         output.Line(
             report.LostChanges == 0
                 ? "An unknown number of acknowledged changes are lost."
-                : string.Create(invariant, $"{report.LostChanges} changes to records are lost.")
+                : string.Create(invariant, $"{report.LostChanges} record changes are lost.")
         );
         foreach (var partition in report.Partitions)
         {

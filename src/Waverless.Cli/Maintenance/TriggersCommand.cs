@@ -27,7 +27,7 @@ internal static class TriggersCommand
             CreateOne("status", "Shows whether triggers are paused", HttpMethod.Get, ""),
             CreateOne(
                 "pause",
-                "Pauses triggers. Events wait until 'resume'",
+                "Pauses triggers. Events are queued until you run 'resume'",
                 HttpMethod.Post,
                 "/pause"
             ),

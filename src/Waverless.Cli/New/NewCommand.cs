@@ -45,7 +45,7 @@ internal static class NewCommand
         if (NameRules.RefuseApp(app) is { } why)
         {
             throw ToolException.Usage(
-                $"The folder name '{app}' is not valid as an app name: the name {why}."
+                $"The folder name '{app}' is not a valid app name: the name {why}."
             );
         }
 

@@ -13,7 +13,7 @@ internal static class NodeFailures
         new(
             ExitCode.Unreachable,
             "unreachable",
-            $"No node answers at {url.GetLeftPart(UriPartial.Authority)}: {Reason(why)}",
+            $"No node responded at {url.GetLeftPart(UriPartial.Authority)}: {Reason(why)}",
             "Set another address with --url or WAVERLESS_URL, or start a node with 'waverless dev'."
         );
 

@@ -39,7 +39,7 @@ internal static class CompletionCommand
         shell.AcceptOnlyFromAmong("bash", "zsh");
         return new ToolCommand(
             "completion",
-            "Prints a script that adds completion of commands and options to a shell",
+            "Prints a shell script that enables tab completion for commands and options",
             "source <(waverless completion bash)",
             "source <(waverless completion zsh)"
         )

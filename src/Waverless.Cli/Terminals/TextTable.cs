@@ -23,7 +23,7 @@ internal sealed class TextTable(params string[] columns)
     {
         if (cells.Length != columns.Length)
         {
-            throw new ArgumentException($"{cells.Length} cells for {columns.Length} columns.");
+            throw new ArgumentException($"Got {cells.Length} cells for {columns.Length} columns.");
         }
 
         _rows.Add(cells);

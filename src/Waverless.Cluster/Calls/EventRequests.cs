@@ -46,7 +46,7 @@ internal sealed class EventRequests(
         {
             return PeerCodec.Refuse(
                 Refusal.Types.Code.Malformed,
-                "The request has no valid event."
+                "The request contains no valid event."
             );
         }
 

@@ -145,7 +145,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
     {
         var result = InvocationResult.Fail(
             InvocationStatus.Unavailable,
-            $"'{call.App}/{call.Function}': node {node} does not run version {call.Version} any more, "
+            $"'{call.App}/{call.Function}': node {node} no longer runs version {call.Version}, "
                 + "and the streamed payload cannot be sent again. Call the function again."
         );
         return new CallOutcome(result, failure);

@@ -268,5 +268,5 @@ internal sealed class CatalogStore(IKvStore store)
     }
 
     private static StorageException Unreachable(string? reason) =>
-        new(StorageError.Unavailable, reason ?? "The cluster's metadata did not respond.");
+        new(StorageError.Unavailable, reason ?? "The cluster's metadata store did not respond.");
 }

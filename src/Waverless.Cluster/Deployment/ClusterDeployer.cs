@@ -60,7 +60,7 @@ internal sealed class ClusterDeployer(
         {
             var kept = string.Join(", ", record?.Versions.Select(version => version.Hash) ?? []);
             throw new DeployException(
-                $"The version '{hash}' of '{app}' is not stored; expected one of: {kept}."
+                $"Version '{hash}' of '{app}' is not stored; expected one of: {kept}."
             );
         }
 

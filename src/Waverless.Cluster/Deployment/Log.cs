@@ -16,13 +16,13 @@ internal static partial class Log
     [LoggerMessage(
         1520,
         LogLevel.Warning,
-        "The cluster's catalog is unavailable, and will be read again: {Why}"
+        "The cluster's catalog is unavailable. The node will retry: {Why}"
     )]
     public static partial void CatalogUnreachable(ILogger logger, string why);
 
     [LoggerMessage(
         EventId = 1521,
-        Message = "'{App}' {Hash} did not reach the phase '{Phase}' on this node: {Why}"
+        Message = "App '{App}' (version {Hash}) did not reach phase '{Phase}' on this node: {Why}"
     )]
     public static partial void DeploymentFailed(
         ILogger logger,

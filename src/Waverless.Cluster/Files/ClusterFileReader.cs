@@ -214,7 +214,7 @@ internal sealed class ClusterFileReader
         {
             _errors.Add(
                 entry.Value,
-                $"'spec' of node {node.Name} has no master or worker",
+                $"the 'spec' of node {node.Name} contains neither master nor worker",
                 "master, worker or both"
             );
         }

@@ -30,7 +30,7 @@ internal static partial class LeaseLog
     [LoggerMessage(
         3503,
         LogLevel.Warning,
-        "Node {Node} has not renewed its registration for {Delay}. Other nodes take over its data."
+        "Node {Node} has not renewed its registration for {Delay}. Other nodes will take over its data."
     )]
     public static partial void Removing(ILogger logger, NodeAddress node, TimeSpan delay);
 
@@ -72,7 +72,7 @@ internal static partial class LeaseLog
     [LoggerMessage(
         3509,
         LogLevel.Warning,
-        "The node could not leave the cluster. Other nodes take over its data in a few seconds. "
+        "The node could not leave the cluster. Other nodes will take over its data in a few seconds. "
             + "{Reason}"
     )]
     public static partial void LeaveFailed(ILogger logger, string reason);
@@ -83,9 +83,9 @@ internal static partial class LeaseLog
     [LoggerMessage(
         3511,
         LogLevel.Critical,
-        "The database has lost acknowledged commits of {Partition}: its last revision is {Found}, and "
+        "The database has lost acknowledged commits of {Partition}: its last revision is {Found}, but "
             + "this node has committed revision {Expected}. A standby server that lacked these commits "
-            + "was promoted. The node continues with the data of the database."
+            + "was promoted. The node will continue with the data in the database."
     )]
     public static partial void CommitsLost(
         ILogger logger,

@@ -66,7 +66,7 @@ internal sealed class ShardLeases
             ? null
             : new DataConcern(
                 DataConcern.DatabaseUnreachable,
-                "The node has not reached the database for "
+                "The node has been unable to reach the database for "
                     + $"{NodeLease.Validity.TotalSeconds:0} s. It serves no data "
                     + "until the database is reachable again."
             );
@@ -125,7 +125,7 @@ internal sealed class ShardLeases
         {
             throw new LeaveException(
                 LeaveError.LastWorker,
-                $"Node {node} is the last one in service. Start another host first."
+                $"Node {node} is the last node in service. Start another host first."
             );
         }
 

@@ -21,12 +21,12 @@ internal sealed class MembershipMetrics : IDisposable
         _changes = _meter.CreateCounter<long>(
             MembershipTelemetry.Changes,
             "{change}",
-            "Changes of members' states, by new state."
+            "Member state changes, by new state."
         );
         _objections = _meter.CreateCounter<long>(
             MembershipTelemetry.Objections,
             "{objection}",
-            "Suspicions of this node that it has refuted."
+            "Number of times this node refuted a suspicion that it had failed."
         );
         _malformed = _meter.CreateCounter<long>(
             MembershipTelemetry.Malformed,
@@ -71,7 +71,7 @@ internal sealed class MembershipMetrics : IDisposable
             MembershipTelemetry.Health,
             () => membership.HealthScore,
             "{score}",
-            "Local health score. 0 is good, 8 means that this node is probably slow itself."
+            "Local health score. Ranges from 0 (healthy) to 8 (this node is probably slow)."
         );
         _meter.CreateObservableCounter(
             MembershipTelemetry.Dropped,

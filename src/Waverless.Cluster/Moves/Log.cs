@@ -13,7 +13,7 @@ internal static partial class Log
     [LoggerMessage(1541, LogLevel.Warning, "Opening or deleting partitions failed: {Reason}")]
     public static partial void KeepingFailed(ILogger logger, string reason);
 
-    [LoggerMessage(1542, LogLevel.Information, "This node owns {Partition} now.")]
+    [LoggerMessage(1542, LogLevel.Information, "This node now owns {Partition}.")]
     public static partial void TakenUp(ILogger logger, PartitionId partition);
 
     [LoggerMessage(
@@ -64,7 +64,7 @@ internal static partial class Log
     [LoggerMessage(
         1549,
         LogLevel.Warning,
-        "The cluster waits for the first start of nodes {Nodes}, because they may have "
+        "The cluster is waiting for the first start of nodes {Nodes}, because they may have "
             + "data. Start them, or set 'Waverless:AcceptDataLoss' to true to continue without them."
     )]
     public static partial void NodesAwaited(ILogger logger, string nodes);

@@ -21,12 +21,12 @@ internal sealed class MoveMetrics
         _bytes = meter.CreateCounter<long>(
             MoveTelemetry.Bytes,
             "By",
-            "Bytes of records that moved away from the node."
+            "Size of the records that moved away from the node."
         );
         _pause = meter.CreateHistogram(
             MoveTelemetry.Pause,
             "s",
-            "Time for which commits waited for the end of a move.",
+            "Time that commits waited for a move to finish.",
             tags: null,
             TimeBuckets.FromMilliseconds
         );

@@ -299,7 +299,7 @@ internal sealed class ShardMove(
             // Use the stored placement map. An earlier attempt to change it may have succeeded, and
             // the target node may then have moved the shards to other nodes.
             parts.Homes.Learn(map);
-            throw new MoveFailedException($"node {to} began to leave during the move");
+            throw new MoveFailedException($"node {to} started leaving the cluster during the move");
         }
 
         foreach (var greeting in greetings)

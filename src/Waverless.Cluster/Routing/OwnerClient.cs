@@ -154,7 +154,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             false,
             null,
             hasBegun,
-            $"The request for {partition} to its owner, node {home}, failed: {why}"
+            $"The request for {partition} to owner node {home} failed: {why}"
         );
     }
 }

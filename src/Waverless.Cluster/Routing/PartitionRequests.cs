@@ -285,7 +285,7 @@ internal sealed class PartitionRequests(
             return new Refusal
             {
                 Code = Refusal.Types.Code.Malformed,
-                Message = "The request has no valid partition.",
+                Message = "The request does not specify a valid partition.",
             };
         }
 
@@ -310,7 +310,7 @@ internal sealed class PartitionRequests(
             return new Refusal
             {
                 Code = Refusal.Types.Code.Moving,
-                Message = $"{partition} is moving from or to node {homes.Self}.",
+                Message = $"{partition} is moving to or from node {homes.Self}.",
             };
         }
 

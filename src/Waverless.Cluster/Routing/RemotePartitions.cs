@@ -292,7 +292,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         new(
             CommitStatus.Unknown,
             default,
-            Reason: why ?? "The connection was lost before the owner of the partition had answered."
+            Reason: why ?? "The connection was lost before the partition's owner responded."
         );
 
     private static T Demand<T>(in OwnerResponse<T> answer)
@@ -338,5 +338,5 @@ internal sealed class RemoteSnapshot(
     }
 
     private StorageException Moved() =>
-        new(StorageError.Unavailable, $"{partition} moved while a snapshot of it was read.");
+        new(StorageError.Unavailable, $"{partition} moved while its snapshot was being read.");
 }

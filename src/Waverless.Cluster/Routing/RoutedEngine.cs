@@ -198,7 +198,7 @@ internal sealed class RoutedEngine(
         {
             throw new StorageException(
                 StorageError.Unavailable,
-                $"{p} is owned by node {homes.HomeOf(p)}; {what} can be read only there."
+                $"{p} is owned by node {homes.HomeOf(p)}, so {what} can be read only on that node."
             );
         }
     }
@@ -244,7 +244,7 @@ internal sealed class RoutedEngine(
             ? read
             : throw new StorageException(
                 StorageError.Unavailable,
-                $"{p} moved to another node while '{key}' was read. Try again."
+                $"{p} moved to another node while '{key}' was being read. Try again."
             );
     }
 

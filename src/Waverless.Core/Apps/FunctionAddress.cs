@@ -38,8 +38,8 @@ public readonly record struct FunctionAddress(string App, string Function)
         TryParse(text, out var address)
             ? address
             : throw new FormatException(
-                $"'{text}' is not a function address; expected 'app/function', "
-                    + $"each {NameRules.Expected}."
+                $"'{text}' is not a valid function address; expected 'app/function', "
+                    + $"where each name has {NameRules.Expected}."
             );
 
     /// <inheritdoc/>

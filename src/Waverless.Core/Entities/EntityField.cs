@@ -113,7 +113,7 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         {
             throw new ArgumentNullException(
                 nameof(value),
-                $"{typeof(T).Name}.{field.Name} is compared with null; use '==' for null."
+                $"{typeof(T).Name}.{field.Name} can be compared with null only by using '=='."
             );
         }
 

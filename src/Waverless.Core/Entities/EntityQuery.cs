@@ -149,7 +149,7 @@ public sealed class EntityQuery<T>
         return _order.IsEmpty
             ? new EntityQuery<T>(_store, _filters, [field.Name], isDescending)
             : throw new InvalidOperationException(
-                $"The query is already sorted by {_order[0]}; use ThenBy for further properties."
+                $"The query is already sorted by {_order[0]}. Use ThenBy to add a sort key."
             );
     }
 

@@ -116,8 +116,8 @@ public sealed class EntityType<T>
         if (version > Version)
         {
             throw new JsonException(
-                $"A later version of this program wrote '{entry.Key}': it has version "
-                    + $"{version} of {typeof(T).Name}, but this program supports up to {Version}. "
+                $"A later version of this program wrote '{entry.Key}'. The value has version "
+                    + $"{version} of {typeof(T).Name}, but this program supports versions up to {Version}. "
                     + "Update this program."
             );
         }

@@ -44,7 +44,7 @@ public static class FunctionInvokerJsonExtensions
         {
             throw new InvocationRefusedException(
                 result.Status,
-                $"The call of '{address}' ended with {result.Status}: {result.Error}"
+                $"The call to '{address}' ended with {result.Status}: {result.Error}"
             );
         }
 

@@ -174,8 +174,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         && result.Body.Length > MessageLimits.PayloadBytesMax
             ? InvocationResult.Fail(
                 InvocationStatus.TooLarge,
-                $"The response of '{function}' has {result.Body.Length} bytes; '{next}', which "
-                    + $"receives the response, accepts {MessageLimits.PayloadBytesMax}."
+                $"The response of '{function}' has {result.Body.Length} bytes, but the continuation "
+                    + $"'{next}' accepts at most {MessageLimits.PayloadBytesMax}."
             )
             : null;
 

@@ -34,7 +34,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 ?? throw new KvWriteException(
                     CommitResult.Rejected(
                         CommitRejection.IdempotencyKeyReused,
-                        $"A message to '{function}' that is not a job has the same idempotency key."
+                        $"The idempotency key was already used for a non-job message to '{function}'."
                     )
                 )
             : throw new KvWriteException(queued.Result);

@@ -278,7 +278,7 @@ public sealed class KvBatch
         if (!JobId.TryParse(id, out var parsed))
         {
             throw new ArgumentException(
-                $"'{id}' is not the id of a job; expected the result of IJobs.NewId.",
+                $"'{id}' is not a valid job id. Use IJobs.NewId to create an id.",
                 nameof(id)
             );
         }

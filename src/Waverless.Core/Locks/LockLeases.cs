@@ -275,7 +275,7 @@ internal sealed partial class LockLeases
 
         throw new InvocationRefusedException(
             InvocationStatus.Unavailable,
-            $"The locks in {partition} from before the node's restart could not be released: {why}"
+            $"Could not release the locks held in {partition} before the node restarted: {why}"
         );
     }
 

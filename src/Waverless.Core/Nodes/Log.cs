@@ -16,7 +16,7 @@ internal static partial class Log
     [LoggerMessage(
         1501,
         LogLevel.Warning,
-        "Triggers are paused, and events wait in the store. Resume them with ITriggerSwitch."
+        "Triggers are paused, so events stay queued. Use ITriggerSwitch to resume the triggers."
     )]
     public static partial void TriggersPaused(ILogger logger);
 

@@ -171,7 +171,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
                 next,
                 before,
                 after,
-                "The app may have data that the new version would not find. This could not be checked: "
+                "The app may have data that the new version would not find. The data could not be checked: "
                     + $"{failure.Message.TrimEnd('.')}. Deploy the version again when all nodes can be "
                     + "reached"
             );

@@ -11,7 +11,7 @@ internal static partial class Log
     [LoggerMessage(
         1600,
         LogLevel.Error,
-        "Processing the deadlines of {Partition} failed. The node tries again."
+        "Failed to process the deadlines of {Partition}. The node will retry."
     )]
     public static partial void SweepFailed(
         ILogger logger,
@@ -29,7 +29,7 @@ internal static partial class Log
     [LoggerMessage(
         1602,
         LogLevel.Warning,
-        "The store rejected the firing of timers in {Partition}: {Reason}"
+        "The store rejected a commit that fires timers in {Partition}: {Reason}"
     )]
     public static partial void FiringRefused(ILogger logger, PartitionId partition, string? reason);
 
@@ -75,7 +75,7 @@ internal static partial class Log
     [LoggerMessage(
         1607,
         LogLevel.Error,
-        "Setting up the timers of '{App}' failed. The node tries again."
+        "Failed to set up the timers of '{App}'. The node will retry."
     )]
     public static partial void SetupFailed(ILogger logger, Exception failure, string app);
 
@@ -115,7 +115,7 @@ internal static partial class Log
     [LoggerMessage(
         1612,
         LogLevel.Warning,
-        "Timers or events wait for the function '{Function}', which does not exist. If it was renamed, "
+        "Timers or events are waiting for the missing function '{Function}'. If it was renamed, "
             + "add this name to its 'FormerNames'. Otherwise, redeploy it or delete its timers and events."
     )]
     public static partial void FunctionMissing(ILogger logger, FunctionAddress function);

@@ -83,8 +83,8 @@ internal sealed class CallLog(Invocation caller)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.Diverged,
-                $"Call {ordinal} of '{caller.Address}', to '{callee}', differs from the same "
-                    + "call in an earlier run; expected the same functions and payloads in the "
+                $"Call {ordinal} from '{caller.Address}' to '{callee}' differs from the same "
+                    + "call in an earlier run. Every run must use the same functions and payloads in the "
                     + "same order."
             );
         }

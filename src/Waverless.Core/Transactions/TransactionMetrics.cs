@@ -38,7 +38,7 @@ internal sealed class TransactionMetrics
                 return new[] { Of("held", held), Of("waiting", waiting) };
             },
             "{lock}",
-            "Locks that are held or waited for."
+            "Locks that are held or awaited."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.TransactionTurns,

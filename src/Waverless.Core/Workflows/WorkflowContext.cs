@@ -255,7 +255,7 @@ public sealed partial class WorkflowContext
         if (batch.Commit.ReadsBeforeWrite || batch.Timers is { Count: > 0 })
         {
             throw new ArgumentException(
-                "A workflow can write only batches without conditions and timers. Call a function instead.",
+                "A workflow cannot write a batch with conditions or timers. Call a function instead.",
                 nameof(batch)
             );
         }

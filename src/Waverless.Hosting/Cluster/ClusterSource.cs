@@ -41,7 +41,7 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
             {
                 throw new ClusterSetupException(
                     $"'Waverless:ClusterFile' is '{path}', and '{nodes.Path}' lists nodes as "
-                        + "well; expected only one of the two settings."
+                        + "well. Use only one of the two settings."
                 );
             }
 
@@ -69,7 +69,7 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
         if (options.ClusterFile is not null || options.Nodes is not null)
         {
             throw new ClusterSetupException(
-                $"'{section.Path}' is set, and 'Waverless:{other}' lists nodes as well; expected "
+                $"'{section.Path}' is set, and 'Waverless:{other}' lists nodes as well. Use "
                     + "only one of the two settings."
             );
         }
@@ -97,8 +97,8 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
         if (options.NodeId is { } set && set != id.Value.Value)
         {
             throw new ClusterSetupException(
-                $"'Waverless:NodeId' is {set}, but the host joins as node {id}; expected that id "
-                    + "or no value."
+                $"'Waverless:NodeId' is {set}, but the host joins as node {id}. Use that id "
+                    + "or remove the setting."
             );
         }
 

@@ -34,7 +34,7 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
                 )
             : node.Missing.Functions is { Count: > 0 } gone
                 ? HealthCheckResult.Degraded(
-                    "Timers or events wait for functions that do not exist: "
+                    "Timers or events are waiting for functions that do not exist: "
                         + $"{string.Join(", ", gone.Take(NamedMax))}."
                 )
             : node.Clock.Problem is { } clock ? HealthCheckResult.Degraded(clock)

@@ -147,7 +147,7 @@ internal sealed class JoinCoordinator(
             setup.FindAuthority()
             ?? throw new ClusterChangeException(
                 ClusterChangeError.NoAuthority,
-                "This node does not have the private key of the cluster's authority; expected it "
+                "This node does not have the private key of the cluster's certificate authority "
                     + $"in {setup.AuthorityFile}. Use a node that has the key."
             );
         var port = setup.JoinPort;

@@ -83,7 +83,7 @@ internal sealed class AppFiles(Func<string> folder)
             if (ancestor.LinkTarget is not null || ancestor.Exists)
             {
                 return $"'{ancestor.FullName}' is a file or a link, so the app's file '{path}' "
-                    + "cannot be written; expected a folder.";
+                    + "cannot be written below it.";
             }
         }
 

@@ -28,7 +28,7 @@ internal static class ThreadMetrics
             WaverlessTelemetry.GuestQueue,
             () => threads.Queued,
             "{item}",
-            "Work that waits for a free thread to run a synchronous function."
+            "Work items that are waiting for a free thread to run a synchronous function."
         );
         return threads;
     }

@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Threads;
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design",
     "CA1001:Types that own disposable fields should be disposable",
-    Justification = "The event allocates a kernel handle only if asked for its WaitHandle."
+    Justification = "The event allocates a kernel handle only if its WaitHandle is used."
 )]
 internal sealed class ThreadParker
 {

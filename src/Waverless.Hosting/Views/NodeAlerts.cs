@@ -70,8 +70,8 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
             yield return new Alert(
                 false,
                 "function_missing",
-                $"Timers or events wait for {function}, which does not exist. If it was renamed, add "
-                    + "this name to the former names of the function."
+                $"Timers or events are waiting for {function}, which does not exist. If the function "
+                    + "was renamed, add the old name to its former names."
             )
             {
                 App = function.App,

@@ -15,7 +15,7 @@ internal static class ResponseReader
         : result.Headers.FirstOrDefault(header => !HeaderRules.IsName(header.Name)) is { } unnamed
             ? $"its response has a header with the invalid name '{Show(unnamed.Name)}'."
         : result.Headers.FirstOrDefault(header => !HeaderRules.IsValue(header.Value)) is { } wrong
-            ? $"its response has the header '{wrong.Name}' with characters that are not printable "
+            ? $"its response header '{wrong.Name}' contains characters that are not printable "
                 + "ASCII; expected an encoded value."
         : null;
 

@@ -174,7 +174,7 @@ internal sealed class CheckpointedSource(
             if (!isReady || session <= 0)
             {
                 throw new CheckpointException(
-                    "the process did not get ready for the checkpoint within "
+                    "the process did not become ready for the checkpoint within "
                         + $"{options.StopTimeout}.{process.LastWords}"
                 );
             }

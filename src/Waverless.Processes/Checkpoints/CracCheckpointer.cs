@@ -57,7 +57,7 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
         catch (TimeoutException)
         {
             throw new CheckpointException(
-                $"the JDK did not create it within {patience}.",
+                $"the JDK did not create the checkpoint within {patience}.",
                 isProcessSound: false
             );
         }

@@ -36,7 +36,7 @@ internal static class CriuProbe
                         or UnauthorizedAccessException
             )
         {
-            return $"the test of CRIU failed: {e.Message}";
+            return $"the CRIU test failed: {e.Message}";
         }
         finally
         {

@@ -140,7 +140,7 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
         using var blob = await store.OpenBlobReadAsync(FilesOf(hash), ct);
         if (blob is null or { Length: > BytesMax })
         {
-            return $"the archive has {blob?.Length ?? 0} bytes, expected 1 to {BytesMax}.";
+            return $"the archive has {blob?.Length ?? 0} bytes; expected 1 to {BytesMax}.";
         }
 
         await using (var copy = File.Create(file))
@@ -149,7 +149,7 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
         }
 
         var found = HashOf(file);
-        return found == hash ? null : $"the archive's hash is {found}, expected {hash}.";
+        return found == hash ? null : $"the archive's hash is {found}; expected {hash}.";
     }
 
     private static async Task TrimAsync(IKvStore store, string app, CancellationToken ct)

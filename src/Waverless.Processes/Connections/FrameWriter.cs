@@ -86,7 +86,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
 
         if (_isBroken)
         {
-            broken($"The other side left more than {limits.UnreadBytesMax} bytes unread.");
+            broken($"The peer left more than {limits.UnreadBytesMax} bytes unread.");
         }
         else if (isOneOfMany)
         {

@@ -99,7 +99,7 @@ internal sealed class ProcessConnection : IDisposable
         Hello =
             first.Hello
             ?? throw new ProtocolException(
-                $"The first frame of the process is {first.BodyCase}; expected 'hello'."
+                $"The first frame from the process is {first.BodyCase}; expected 'hello'."
             );
         return Hello;
     }
@@ -313,8 +313,8 @@ internal sealed class ProcessConnection : IDisposable
         if (HostRequests.CallOf(request) is not { } id)
         {
             throw new ProtocolException(
-                $"The process sent {request.BodyCase}, which is unknown or which only the node "
-                    + "may send."
+                $"The process sent {request.BodyCase}, which is either unknown or "
+                    + "reserved for the node."
             );
         }
 
@@ -331,8 +331,8 @@ internal sealed class ProcessConnection : IDisposable
         else if (Interlocked.Increment(ref _requests) > _requestsMax)
         {
             throw new ProtocolException(
-                $"The process has more than {_requestsMax} unanswered requests; expected it to "
-                    + "wait for answers."
+                $"The process has more than {_requestsMax} unanswered requests. A process must "
+                    + "wait for answers before sending more."
             );
         }
 

@@ -114,7 +114,7 @@ internal sealed class ControlGroupParent
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"this user may not change {own}";
+            return $"the current user is not allowed to modify {own}";
         }
     }
 

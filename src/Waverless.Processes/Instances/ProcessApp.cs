@@ -119,7 +119,7 @@ internal sealed class ProcessApp(
                 return Fail(
                     InvocationStatus.NotCallable,
                     call,
-                    "has only 'call: direct', so it accepts only HTTP requests."
+                    "declares only 'call: direct' and accepts only HTTP requests."
                 );
             }
 

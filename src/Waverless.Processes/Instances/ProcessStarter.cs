@@ -158,7 +158,7 @@ internal sealed class ProcessStarter(
             var why =
                 e is ProtocolException ? e.Message
                 : hasExited ? $"The process ended with exit code {code} before it was ready."
-                : $"The process was not ready within {longest}.";
+                : $"The process did not become ready within {longest}.";
             throw new StartFailedException(why + process.LastWords, e)
             {
                 Report = string.Join('\n', process.OutputTail.Prepend(why + process.Reached)),

@@ -125,8 +125,8 @@ internal sealed class SharedInstance(
             if (pause > PauseMax)
             {
                 return Fail(
-                    $"The process of '{app}' has failed {_backoff.Failures} times in a row; it is "
-                        + $"started again in {pause.TotalSeconds:F1} s. {_backoff.Reason}"
+                    $"The process of '{app}' has failed {_backoff.Failures} times in a row and will "
+                        + $"be started again in {pause.TotalSeconds:F1} s. {_backoff.Reason}"
                 );
             }
 

@@ -99,7 +99,7 @@ internal sealed class KvTranslation
         if (pair.Values.Count > ValueList.ValuesMax)
         {
             throw new ProtocolException(
-                $"The process sent {pair.Values.Count} values of a key; expected at most "
+                $"The process sent {pair.Values.Count} values for one key; expected at most "
                     + $"{ValueList.ValuesMax}."
             );
         }

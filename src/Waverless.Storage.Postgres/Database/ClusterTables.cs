@@ -61,8 +61,8 @@ internal static class ClusterTables
         if (cluster.Format > Schema.Format)
         {
             throw new ClusterSetupException(
-                $"The tables in the database have format {cluster.Format}, expected at most "
-                    + $"{Schema.Format}: a newer version of Waverless has created them. Run that "
+                $"The database tables have format {cluster.Format}; expected at most "
+                    + $"{Schema.Format}. A newer version of Waverless created them. Run that "
                     + "version or a later one."
             );
         }

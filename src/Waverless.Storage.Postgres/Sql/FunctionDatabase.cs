@@ -38,7 +38,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         {
             throw new InvalidOperationException(
                 "An NpgsqlTransaction was requested outside of a function. It is available only to "
-                    + "functions and to the steps of workflows, whose effects are committed with it. "
+                    + "functions and to the steps of workflows. "
                     + "Other code must open its own connection."
             );
         }

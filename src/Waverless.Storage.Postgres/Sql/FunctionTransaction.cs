@@ -204,7 +204,7 @@ internal sealed class FunctionTransaction(
             DatabaseFailure.Of(e, connection)
                 ?? new TransactionFailure(
                     InvocationStatus.Failed,
-                    $"Its database transaction could not be committed: {e.Message}"
+                    $"The function's database transaction could not be committed: {e.Message}"
                 )
         );
 

@@ -45,7 +45,7 @@ internal static class StoppedCluster
                 ? connections
                 : throw new StorageException(
                     StorageError.Failed,
-                    $"{running} hosts use the database. Stop them first."
+                    $"{running} hosts are using the database. Stop them first."
                 );
         }
         catch

@@ -53,7 +53,7 @@ internal static class StoreAttachment
                 {
                     throw new StorageException(
                         StorageError.Failed,
-                        "The database already contains data of a cluster. Use an empty database, or "
+                        "The database already contains a cluster's data. Use an empty database, or "
                             + "another schema with 'Search Path=NAME' in the connection string."
                     );
                 }

@@ -32,7 +32,7 @@ internal static class StoreDetachment
         {
             throw new StorageException(
                 StorageError.FolderUnusable,
-                $"{dataFolder} already contains a store; expected a new folder."
+                $"{dataFolder} already contains a store. Specify a new folder."
             );
         }
 

@@ -44,7 +44,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
         {
             throw new StorageException(
                 StorageError.Failed,
-                $"storage: a backup to {full} failed: {e.Message}",
+                $"storage: the backup to {full} failed: {e.Message}",
                 e
             );
         }

@@ -77,7 +77,7 @@ internal sealed class StorageMetrics
             "waverless.storage.stalled",
             () => Sizes(keyspace).AreWritesStopped ? 1 : 0,
             "{state}",
-            "1: writes are waiting for RocksDB. 0: they are not."
+            "1 if writes are waiting for RocksDB, otherwise 0."
         );
         _meter.CreateObservableGauge(
             "waverless.storage.tables",

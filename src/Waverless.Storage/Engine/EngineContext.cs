@@ -135,8 +135,8 @@ internal sealed class EngineContext
         {
             throw new Kv.StorageException(
                 Kv.StorageError.Unavailable,
-                "storage: this node has not reached the database for several seconds, so another node "
-                    + "may have changed the data; try again shortly"
+                "storage: this node has been unable to reach the database for several seconds, "
+                    + "so another node may have changed the data; try again shortly"
             );
         }
     }

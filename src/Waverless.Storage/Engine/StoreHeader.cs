@@ -127,7 +127,7 @@ internal static class StoreHeader
         {
             throw new StorageException(
                 StorageError.Corrupted,
-                $"storage: {place} has a header of {length} bytes, expected {ValueBytes}"
+                $"storage: {place} has a header of {length} bytes; expected {ValueBytes}"
             );
         }
 

@@ -68,7 +68,7 @@ internal sealed class PartitionCheck(
                 Expect(space, rest, rest.Length > 1 && (rest[0] == 0) == (value.Length == 12));
                 break;
             default:
-                defects.Add($"{id}: a record of the unknown kind {(byte)space}");
+                defects.Add($"{id}: a record has unknown kind {(byte)space}");
                 break;
         }
     }
@@ -80,12 +80,12 @@ internal sealed class PartitionCheck(
         _history.End();
         if (_stored is { } usage && usage != _counted)
         {
-            defects.Add($"{id}: the stored usage is {usage}, expected {_counted}");
+            defects.Add($"{id}: the stored usage is {usage}; expected {_counted}");
         }
 
         if (_deferredStored is { } deferred && deferred != _deferred)
         {
-            defects.Add($"{id}: the stored counts are {deferred}, expected {_deferred}");
+            defects.Add($"{id}: the stored counts are {deferred}; expected {_deferred}");
         }
 
         if (_newest > _history.Last)

@@ -128,7 +128,7 @@ internal sealed class PartitionLog
             LogOutcome.TransactionFailed => new WriteOutcome(
                 CommitStatus.Rejected,
                 CommitRejection.TransactionFailed,
-                "storage: the database has rolled back the function's transaction"
+                "storage: the database rolled back the function's transaction"
             ),
             LogOutcome.NotOwner => Unavailable(),
             _ => new WriteOutcome(

@@ -11,7 +11,7 @@ internal static partial class Log
     [LoggerMessage(
         3000,
         LogLevel.Information,
-        "Listening over {Wire} for other nodes, at {Address}. {Reason}"
+        "Listening for other nodes over {Wire} at {Address}. {Reason}"
     )]
     public static partial void Listening(
         ILogger logger,

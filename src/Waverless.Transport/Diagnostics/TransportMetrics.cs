@@ -77,7 +77,7 @@ internal sealed class TransportMetrics
             "waverless.transport.request.active",
             () => [new(sent.Count, ToOthers), new(received.Count, FromOthers)],
             "{request}",
-            "Requests that are not answered yet, by direction."
+            "Requests awaiting a reply, by direction."
         );
         Meter?.CreateObservableCounter<long>(
             "waverless.transport.bytes",

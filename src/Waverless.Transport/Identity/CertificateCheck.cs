@@ -69,7 +69,7 @@ internal static class CertificateCheck
         }
 
         var reasons = string.Join(", ", chain.ChainStatus.Select(status => status.Status));
-        return $"the node's certificate is not valid: {reasons}; it is valid "
+        return $"the node's certificate is not valid: {reasons}; its validity period is "
             + $"from {certificate.NotBefore:u} to {certificate.NotAfter:u}";
     }
 }

@@ -160,7 +160,7 @@ internal sealed class Link
         if (!OpenStreams.TryEnter())
         {
             Node.Metrics.RefusedToSend(TransportErrorCode.Overloaded);
-            var why = $"the limit of {OpenStreams.Max} open streams is reached";
+            var why = $"the limit of {OpenStreams.Max} open streams has been reached";
             throw new TransportStreamException(Error(TransportErrorCode.Overloaded, why));
         }
 
@@ -440,7 +440,7 @@ internal sealed class Link
             {
                 OperationCanceledException when !ct.IsCancellationRequested => new WireException(
                     TransportErrorCode.Unreachable,
-                    $"no answer within {Node.Limits.HandshakeTimeout.TotalSeconds} s",
+                    $"no response within {Node.Limits.HandshakeTimeout.TotalSeconds} s",
                     e
                 ),
                 AuthenticationException => new WireException(

@@ -131,9 +131,9 @@ internal static class Handshake
             hello.Node != peer.Value
                 ? $"the certificate belongs to node {peer}, not to node {hello.Node}"
             : hello.ExpectedNode != node.Id.Value
-                ? $"this is node {node.Id}, expected {hello.ExpectedNode}"
+                ? $"this is node {node.Id}, not node {hello.ExpectedNode}"
             : hello.Cluster != node.Cluster
-                ? $"this is the cluster '{node.Cluster}', expected '{hello.Cluster}'"
+                ? $"this node is in cluster '{node.Cluster}', not '{hello.Cluster}'"
             : null;
         if (wrong is not null)
         {
@@ -183,7 +183,7 @@ internal static class Handshake
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw Malformed($"a message of the handshake cannot be read: {e.Message}");
+            throw Malformed($"a handshake message cannot be read: {e.Message}");
         }
     }
 

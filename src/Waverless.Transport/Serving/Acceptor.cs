@@ -123,7 +123,7 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
             {
                 throw new WireException(
                     TransportErrorCode.Unreachable,
-                    "the link of this channel is not open"
+                    "the channel's link is not open"
                 );
             }
 

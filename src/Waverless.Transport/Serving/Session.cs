@@ -138,7 +138,7 @@ internal sealed class Session
 
         if (_idle.Tick() >= Node.Limits.DeadAfter * DeadFactor)
         {
-            End(TransportErrorCode.ConnectionLost, "The other node sent no data in time.");
+            End(TransportErrorCode.ConnectionLost, "Timed out waiting for data from the other node.");
         }
     }
 

@@ -77,7 +77,7 @@ internal sealed class ChunkedBody(WireChannel channel) : IStreamBody
         {
             throw new WireException(
                 TransportErrorCode.Malformed,
-                $"a chunk has {length} bytes, expected at most {ChunkBytesMax}"
+                $"a chunk has {length} bytes; expected at most {ChunkBytesMax}"
             );
         }
 

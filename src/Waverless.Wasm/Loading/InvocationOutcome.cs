@@ -81,7 +81,7 @@ internal static class InvocationOutcome
         used >= most - (most / MemoryHeadroomDivisor);
 
     private static string Room(long used, long most) =>
-        $"Its memory had grown to {used} of {most} bytes (limits: memory).";
+        $"The function's memory had grown to {used} of {most} bytes (limits: memory).";
 
     /// <summary>
     /// Creates the result of a guest that trapped. WebAssembly has no out-of-memory trap code: a

@@ -185,8 +185,8 @@ internal sealed class ModuleInspector
             var found = string.Join(", ", ExportedFunctions());
             Reject(
                 AppRejectionCode.ExportMissing,
-                $"It does not export a function '{function.Name}', which the manifest declares; "
-                    + $"exported are: {(found.Length == 0 ? "none" : found)}."
+                $"It does not export a function '{function.Name}', which the manifest declares. "
+                    + $"Exported functions: {(found.Length == 0 ? "none" : found)}."
             );
             return null;
         }
@@ -232,8 +232,8 @@ internal sealed class ModuleInspector
             {
                 Reject(
                     AppRejectionCode.ExportMissing,
-                    $"It does not export a memory named '{MemoryExport}', through which payloads "
-                        + "and results pass."
+                    $"It does not export a memory named '{MemoryExport}', which is needed to pass "
+                        + "payloads and results."
                 );
             }
 
@@ -246,8 +246,8 @@ internal sealed class ModuleInspector
             {
                 Reject(
                     AppRejectionCode.LimitExceeded,
-                    $"Its memory starts with {memory.MemoryBytes} bytes; the function "
-                        + $"'{function.Name}' may have {function.Limits.Memory} bytes (limits: memory)."
+                    $"Its memory starts with {memory.MemoryBytes} bytes, but the function "
+                        + $"'{function.Name}' is limited to {function.Limits.Memory} bytes (limits: memory)."
                 );
             }
         }

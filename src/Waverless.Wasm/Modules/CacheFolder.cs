@@ -106,7 +106,7 @@ internal sealed class CacheFolder(string path, long bytesMax, TimeProvider time)
             var read = RandomAccess.Read(file, into[done..], done);
             if (read == 0)
             {
-                throw new EndOfStreamException("The entry became shorter while it was read.");
+                throw new EndOfStreamException("The cache entry was truncated while being read.");
             }
 
             done += read;

@@ -136,7 +136,7 @@ internal sealed class BatchCalls
         {
             throw new GuestFaultException(
                 InvocationStatus.TooLarge,
-                $"{Function}: a key has {operation.KeyLength} bytes; expected at most "
+                $"{Function}: a key is {operation.KeyLength} bytes long; the limit is "
                     + $"{KeyBytesMax}."
             );
         }

@@ -70,8 +70,8 @@ internal static class BatchDecoder
 
             if (at + size > length)
             {
-                return $"operation {index} needs {size} integers, of which the array of {length} "
-                    + $"holds {length - at}";
+                return $"operation {index} needs {size} integers, but the array of length {length} "
+                    + $"has only {length - at} left";
             }
 
             into.Add(Read(array, at, size));

@@ -24,7 +24,7 @@ internal sealed class FileTable
     {
         refusal =
             _files.Count == FilesMax
-                ? $"open_file: {FilesMax} files are open; expected at most {FilesMax} in one "
+                ? $"open_file: {FilesMax} files are open; the limit is {FilesMax} per "
                     + "invocation."
                 : FilesFolder.Refuse(name);
         if (refusal is not null || folder?.Open(Encoding.UTF8.GetString(name)) is not { } file)

@@ -141,7 +141,7 @@ public sealed class DirectFailureTests
 
         var text = await answer.Content.ReadAsStringAsync();
         Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.Contains("expected 'commit: immediate'", text, StringComparison.Ordinal);
+        Assert.Contains("Use 'commit: immediate'", text, StringComparison.Ordinal);
     }
 
     private static async Task<HttpResponseMessage> UntilAnsweredAsync(WebNode node, string path)

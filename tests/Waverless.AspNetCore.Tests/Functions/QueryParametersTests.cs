@@ -85,7 +85,7 @@ public sealed class QueryParametersTests
     [InlineData("/shop/order?ID=", "The parameter 'id' of 'shop/order' is ''; expected Int32.")]
     [InlineData(
         "/shop/order?no=1",
-        "'shop/order' needs the parameter 'id', but it is missing in the query string. "
+        "'shop/order' needs the parameter 'id', but it is missing from the query string. "
             + "Expected Int32."
     )]
     [InlineData("/shop/page?from=1&size=Huge", "'size' of 'shop/page' is 'Huge'; expected one of")]

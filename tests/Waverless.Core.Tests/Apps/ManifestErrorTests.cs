@@ -255,7 +255,7 @@ public sealed class ManifestErrorTests
     [InlineData("a: {f: *x}", 1, "Aliases are not allowed")]
     [InlineData("a: !!map {f: }", 1, "Tags are not allowed")]
     [InlineData("a: {f: }\n---\nb: {f: }", 2, "a second document")]
-    [InlineData("a: {f: }\nb: {f: }\na: {f: }", 3, "'a' was already used in line 1")]
+    [InlineData("a: {f: }\nb: {f: }\na: {f: }", 3, "'a' was already used on line 1")]
     [InlineData("a:\n  f: {rpc: , rpc: }", 2, "'rpc' was already used")]
     [InlineData("a:\n  {x: y}: z", 2, "A key is a list or a mapping")]
     [InlineData("http.get: call: indirect", 1, "not valid YAML")]

@@ -106,7 +106,7 @@ public sealed class WorkflowChangeTests
         Assert.Equal("\"new\"", await flow.ResultAsync(second));
         Assert.Equal("\"third\"", await flow.ResultAsync(third));
         Assert.Equal(
-            "The workflow began with version 1, but the code has only the versions 2 to 3.",
+            "The workflow began with version 1, but the code supports only versions 2 to 3.",
             (await flow.FindAsync(late)).Error
         );
         Assert.Equal(["one", "one", "one", "check"], _log);

@@ -25,15 +25,15 @@ internal sealed class ApiKeys
         if (all.Exists(key => string.IsNullOrWhiteSpace(key.Key)))
         {
             throw new ArgumentException(
-                "WaverlessHttpOptions.ApiKeys or Keys contains an empty key; "
-                    + "expected long random keys."
+                "WaverlessHttpOptions.ApiKeys or Keys contains an empty key. "
+                    + "Use long, random keys."
             );
         }
 
         if (all.Exists(key => string.IsNullOrWhiteSpace(key.Name)))
         {
             throw new ArgumentException(
-                "WaverlessHttpOptions.Keys contains a key without a name; expected its owner's name."
+                "WaverlessHttpOptions.Keys contains an unnamed key. Name each key after its owner."
             );
         }
 

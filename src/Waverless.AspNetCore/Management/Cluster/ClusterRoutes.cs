@@ -30,7 +30,7 @@ internal sealed class ClusterRoutes(NodeAccess node)
                 : ProblemWriter.WriteAsync(
                     context,
                     StatusTable.NotClustered,
-                    "This node is not in a cluster; expected a node whose configuration sets "
+                    "This node is not in a cluster. To run it in a cluster, configure "
                         + "'Waverless:ClusterFile' or 'Waverless:Nodes'."
                 );
 

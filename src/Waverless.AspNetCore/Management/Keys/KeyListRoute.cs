@@ -49,7 +49,7 @@ internal sealed class KeyListRoute(NodeAccess node)
         )
         {
             var detail =
-                $"'partition' must be 0 to {last}, and 'after' must be 'next' from the previous page.";
+                $"'partition' must be 0 to {last}, and 'after' must be the previous page's 'next' value.";
             await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, detail);
             return;
         }

@@ -94,7 +94,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         {
             await RefuseAsync(
                 context,
-                $"'ttl={text}' is invalid; expected a number of seconds above 0."
+                $"'ttl={text}' is invalid; expected a positive number of seconds."
             );
             return;
         }

@@ -56,7 +56,7 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
                 await ProblemWriter.WriteAsync(
                     context,
                     StatusTable.Overloaded,
-                    $"The limit of {ListenersMax} connected clients is reached; try again later."
+                    $"The limit of {ListenersMax} connected clients has been reached. Try again later."
                 );
                 return;
             }

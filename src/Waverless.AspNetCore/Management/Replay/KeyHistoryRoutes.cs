@@ -260,7 +260,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         {
             PastState.Absent => $"'{key}' did not exist at that time.",
             PastState.ValueNotKept =>
-                $"The value of '{key}' at that time was a blob, or too long for the change log.",
+                $"The value of '{key}' at that time was a blob or was too long for the change log.",
             _ => $"The change log does not reach back that far, and '{key}' has changed since.",
         };
 

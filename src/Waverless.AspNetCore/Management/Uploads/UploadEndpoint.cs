@@ -33,7 +33,7 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
             await ProblemWriter.WriteAsync(
                 context,
                 StatusTable.Overloaded,
-                $"The limit of {_uploadsMax} concurrent uploads is reached; try again later."
+                $"The limit of {_uploadsMax} concurrent uploads has been reached; try again later."
             );
         }
         finally

@@ -65,7 +65,7 @@ internal sealed class UploadReader(long bytesMax, PackageLimits limits)
             if (!names.Add(name) || names.Count > AppsMax)
             {
                 throw UploadException.Invalid(
-                    $"The upload has the part '{name}' twice, or more than {AppsMax} parts."
+                    $"The upload contains the part '{name}' twice or has more than {AppsMax} parts."
                 );
             }
 

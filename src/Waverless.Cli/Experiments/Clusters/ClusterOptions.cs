@@ -27,7 +27,7 @@ internal sealed class ClusterOptions
 
     private static readonly Option<NetworkKind?> Network = new("--network")
     {
-        Description = "Method that limits the network. Default: tc if it works, otherwise relay",
+        Description = "How to throttle the network. Default: tc if it works, otherwise relay",
     };
 
     private readonly NetworkLimits _limits;

@@ -69,7 +69,7 @@ internal sealed class MemberClaims(
             if (entry.Suspicion!.Ends <= now)
             {
                 var gone = entry.Record with { Health = MemberHealth.Out, By = self.Id };
-                Apply(now, entry, gone, "it did not refute the suspicion in time");
+                Apply(now, entry, gone, "the node did not refute the suspicion in time");
             }
         }
     }

@@ -80,8 +80,8 @@ internal sealed class ClusterDeparture(
         {
             throw new LeaveException(
                 LeaveError.HoldsMetadata,
-                $"Node {node} stores the cluster's metadata, which cannot move. Only another node can "
-                    + "leave."
+                $"Node {node} cannot leave, because it stores the cluster's metadata, which "
+                    + "cannot move."
             );
         }
 

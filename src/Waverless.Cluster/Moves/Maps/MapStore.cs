@@ -187,7 +187,7 @@ internal sealed class MapStore(IKvStore store)
                 ? false
                 : throw new StorageException(
                     StorageError.Unavailable,
-                    result.Reason ?? "The cluster's metadata did not respond."
+                    result.Reason ?? "The cluster's metadata store did not respond."
                 )
         );
 }

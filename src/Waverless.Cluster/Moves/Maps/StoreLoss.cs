@@ -81,7 +81,7 @@ internal sealed record StoreLoss(string Code, string Text)
         {
             return new(
                 "store_other",
-                $"{expected}, but its data folder is not the one that it used last." + FixOld
+                $"{expected}, but the node last used a different data folder." + FixOld
             )
             {
                 CanBeAccepted = false,

@@ -35,7 +35,7 @@ internal static class DirectRules
             .Select(function =>
                 $"{(function.Line == 0 ? "" : $"Line {function.Line}: ")}'{function.Name}' has "
                 + "'call: direct' and atomic commits, but its response is sent before its writes "
-                + "are committed; expected 'commit: immediate', or a separate function for the "
+                + "are committed. Use 'commit: immediate', or a separate function for the "
                 + "writes."
             )
             .ToList();

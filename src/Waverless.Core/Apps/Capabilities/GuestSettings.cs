@@ -27,7 +27,7 @@ internal static class GuestSettings
             .Where(function => function.Batch is not null)
             .Select(function =>
                 $"{Place(function)} declares 'batch', but its runtime passes only one event to each "
-                + "invocation; expected no 'batch'."
+                + "invocation. Remove 'batch'."
             )
             .ToList();
         var ineffective = functions.SelectMany(Ineffective).ToList();
@@ -54,14 +54,14 @@ internal static class GuestSettings
     {
         if (!function.Config.IsEmpty)
         {
-            yield return $"{Place(function)} has 'config', which WebAssembly guests cannot read; "
-                + "expected the values under 'env'.";
+            yield return $"{Place(function)} has 'config', which WebAssembly guests cannot read. "
+                + "Move the values to 'env'.";
         }
 
         if (!function.Sends.IsEmpty)
         {
             yield return $"{Place(function)} has 'sends', but WebAssembly guests cannot send "
-                + "messages; expected no 'sends'. Write a key that triggers the other function.";
+                + "messages. Remove 'sends' and write a key that triggers the other function.";
         }
 
         if (function.ValueAtEvent)

@@ -102,7 +102,7 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
                     ? "The package contains no program; expected one of the files "
                         + string.Join(", ", PackageContent.ArtifactPaths)
                         + " next to the manifest."
-                    : "No runtime of this node can run the app's program; expected one for: "
+                    : "No runtime on this node can run the app's program. Available runtimes: "
                         + string.Join(", ", runtimes.Select(runtime => runtime.Name))
                         + ".",
             ]

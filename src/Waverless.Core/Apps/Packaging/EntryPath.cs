@@ -90,7 +90,7 @@ internal static class EntryPath
         segment switch
         {
             "" => "has an empty segment",
-            "." or ".." => "has the segment '.' or '..', which could lead out of the package",
+            "." or ".." => "has the segment '.' or '..', which could point outside the package",
             _ when segment[^1] is ' ' or '.' => "has a segment that ends with a space or a dot",
             _ => null,
         };

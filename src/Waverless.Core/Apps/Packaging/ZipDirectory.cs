@@ -20,7 +20,7 @@ internal readonly record struct ZipDirectory(int Offset, int End, int Count)
         var offset = ZipLayout.UInt32(end, ZipLayout.EndDirectoryOffset);
         if (count == ushort.MaxValue || length == uint.MaxValue || offset == uint.MaxValue)
         {
-            const string Reason = "The zip uses the zip64 format; expected a zip without zip64.";
+            const string Reason = "The zip uses the zip64 format, which is not supported.";
             throw content.Refuse(PackageProblem.Unsupported, null, Reason);
         }
 
@@ -30,7 +30,7 @@ internal readonly record struct ZipDirectory(int Offset, int End, int Count)
             || ZipLayout.UInt16(end, ZipLayout.EndDiskCount) != count
         )
         {
-            const string Reason = "The zip is split into several volumes; expected one.";
+            const string Reason = "Multi-volume zip files are not supported.";
             throw content.Refuse(PackageProblem.Unsupported, null, Reason);
         }
 

@@ -84,7 +84,7 @@ internal sealed record ZipEntry(
         var flags = ZipLayout.UInt16(header, ZipLayout.EntryFlags);
         if ((flags & (ZipLayout.FlagEncrypted | ZipLayout.FlagStrongEncryption)) != 0)
         {
-            const string Reason = "The entry is encrypted; expected an entry without encryption.";
+            const string Reason = "The entry is encrypted. Encryption is not supported.";
             throw content.Refuse(PackageProblem.Unsupported, Path, Reason);
         }
 
@@ -111,7 +111,7 @@ internal sealed record ZipEntry(
         var type = UnixMode(header) & UnixTypeMask;
         if (type != 0 && type != (IsFolder ? UnixFolder : UnixFile) && !(IsLink && !IsFolder))
         {
-            const string Reason = "The entry is a special file; expected only files and folders.";
+            const string Reason = "The entry is a special file, not a regular file or a folder.";
             throw content.Refuse(PackageProblem.NotRegularFile, Path, Reason);
         }
 

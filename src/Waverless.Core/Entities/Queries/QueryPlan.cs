@@ -46,9 +46,9 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
         if (!isPossible)
         {
             throw new InvalidOperationException(
-                $"No index can serve this query of {typeof(T).Name}: it may compare one property "
-                    + "with '<', '<=', '>' or '>=', must sort by this property first, and may "
-                    + "compare each other property once with '=='."
+                $"No index can serve this query of {typeof(T).Name}. A query may compare one property "
+                    + "with '<', '<=', '>' or '>=', and must sort by that property first. "
+                    + "Any other property may be compared once with '=='."
             );
         }
 

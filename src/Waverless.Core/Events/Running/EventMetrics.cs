@@ -96,7 +96,7 @@ internal sealed class EventMetrics
             WaverlessTelemetry.OverdueRuns,
             () => _labels.OfApps(overdue().Select(function => (function.App, 1L)), Sum),
             "{invocation}",
-            "Runs of events that have exceeded their time limit."
+            "Event invocations that are still running after their timeout."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.ParkedCount,
@@ -132,13 +132,13 @@ internal sealed class EventMetrics
                     Math.Max
                 ),
             "By",
-            "Size of the events in memory, for the function and partition with the most."
+            "Size of the largest in-memory event queue of any function and partition."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.LongDrains,
             () => new[] { State("running", drains.Running), State("waiting", drains.Waiting) },
             "{drain}",
-            "Event queues of long-running functions that have a thread or wait for one."
+            "Event queues of long-running functions that are using or waiting for a thread."
         );
     }
 

@@ -73,14 +73,14 @@ internal static partial class Log
     [LoggerMessage(
         1106,
         LogLevel.Error,
-        "Reading the events of partition {Partition} failed. The node tries again."
+        "Reading the events of partition {Partition} failed. The node will retry."
     )]
     public static partial void ReadFailed(ILogger logger, Exception failure, PartitionId partition);
 
     [LoggerMessage(
         1107,
         LogLevel.Error,
-        "Running event {Event} of function {Function} failed. The node tries again."
+        "Running event {Event} of function {Function} failed. The node will retry."
     )]
     public static partial void RunFailed(
         ILogger logger,
@@ -127,7 +127,7 @@ internal static partial class Log
         1111,
         LogLevel.Error,
         "Function {Function} is suspended, because the dead letters of app '{App}' have reached the "
-            + "limit with {Bytes} bytes. Its events wait in the store. Replay or drop dead letters, "
+            + "size limit ({Bytes} bytes used). Its events stay queued. Replay or drop dead letters, "
             + "or increase Waverless:DeadLetterBytesMax."
     )]
     public static partial void FunctionSuspended(

@@ -33,6 +33,6 @@ internal sealed class HistoryEntryView(InvocationHistory? history) : INodeView
         ViewAnswer.Refuse(
             ViewAnswer.NotFound,
             $"The history does not contain the invocation '{query["id"]}'; it may have been "
-                + "deleted. Expected an id from the list of invocations."
+                + "deleted. Use an id from the list of invocations."
         );
 }

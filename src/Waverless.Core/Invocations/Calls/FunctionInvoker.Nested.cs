@@ -228,7 +228,8 @@ internal sealed partial class FunctionInvoker
                 : InvocationResult.Fail(
                     InvocationStatus.TimedOut,
                     $"'{function.Address}' did not start before the deadline of "
-                        + $"'{caller.Address}': it has a concurrency of {function.Gate.Concurrency}."
+                        + $"'{caller.Address}'. The called function is limited to a "
+                        + $"concurrency of {function.Gate.Concurrency}."
                 );
         }
         finally

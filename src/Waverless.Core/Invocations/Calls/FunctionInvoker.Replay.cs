@@ -55,7 +55,7 @@ internal sealed partial class FunctionInvoker
             : entry.Trigger.IsOfKey() && function.Manifest.ValueAtEvent
                 ? "has 'value: at_event', and the value at that time is not recorded"
             : RecordedTarget.LacksQuery(entry)
-                ? "reads the query string, which is not completely recorded"
+                ? "reads the query string, which was not fully recorded"
             : null;
         return why is not null
                 ? InvocationResult.Fail(

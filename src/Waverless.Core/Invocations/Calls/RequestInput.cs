@@ -34,7 +34,7 @@ internal static class RequestInput
         if (payload.Reader is not null)
         {
             throw new NotSupportedException(
-                "The payload is a stream; expected bytes, because the function has other parameters."
+                "A function with additional parameters requires the payload as bytes, not as a stream."
             );
         }
 

@@ -32,7 +32,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         return Context is null
             ? new FunctionCaller(invoker) { User = user }
             : throw new InvalidOperationException(
-                $"'{Context.Address}' cannot call functions for a user. Only host code can. Pass the "
+                $"'{Context.Address}' cannot call functions for a user; only host code can do so. Pass the "
                     + "user's name as a parameter."
             );
     }

@@ -65,6 +65,6 @@ internal static class FaultyRun
     private static InvocationResult Crashed(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.Unavailable,
-            $"The node crashed while it ran '{call.Address}', because the test injected a fault."
+            $"The node crashed while running '{call.Address}', because the test injected a fault."
         );
 }

@@ -31,7 +31,7 @@ internal static class CommitFailures
         InvocationResult.Fail(
             StatusOf(result),
             result.Status == CommitStatus.ConditionFailed
-                ? $"Condition {result.FailedCondition} of '{function}' was not met at its commit."
+                ? $"Condition {result.FailedCondition} of '{function}' was not met at commit time."
                 : result.Reason ?? $"The result of the commit of '{function}' is unknown."
         );
 }

@@ -31,8 +31,8 @@ internal sealed partial class InvocationHost : ITransactionHost
         {
             throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
-                $"'{function.Address}' commits each write immediately, so it cannot have a database "
-                    + "transaction; expected 'commit: atomic', which is the default."
+                $"'{function.Address}' commits each write immediately, so it cannot use a database "
+                    + "transaction. Use 'commit: atomic', which is the default."
             );
         }
 

@@ -181,8 +181,8 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
-                $"'{function.Address}' commits in {Call.Home} and locks '{key}' in {partition}; "
-                    + "expected a key of the same partition, or 'commit: immediate'."
+                $"'{function.Address}' commits in {Call.Home} but locks '{key}' in {partition}; "
+                    + "expected a key in the same partition, or 'commit: immediate'."
             );
         }
 

@@ -74,7 +74,7 @@ internal sealed class InvocationMetrics
             WaverlessTelemetry.InvocationsQueued,
             () => OfApps(catalog, app => app.Admitted.Waiting),
             "{invocation}",
-            "Invocations that wait to start."
+            "Invocations that are waiting to start."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.InstancesActive,

@@ -67,7 +67,7 @@ internal static class SharedWrites
         var (partition, _) = commits.Locate(call.Address.App, new KvKey(key.ToArray()));
         return $"'{call.Address}' commits in {call.Home}, but '{KvRefusal.Show(key)}' is in "
             + $"{partition}; expected 'commit: immediate', or a message to a function of "
-            + $"'{partition.App}' that writes it.";
+            + $"'{partition.App}' that writes the key.";
     }
 
     private static CommitResult Mixed(string what) =>

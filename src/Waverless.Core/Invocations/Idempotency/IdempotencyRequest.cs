@@ -55,7 +55,7 @@ internal readonly record struct IdempotencyRequest(
             ? null
             : Refused(
                 $"'{function.Address}' was called with an idempotency key, but does not commit "
-                    + "atomically; expected a function with 'commit: atomic'."
+                    + "atomically. Idempotency keys require 'commit: atomic'."
             );
     }
 

@@ -178,14 +178,14 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
     private static InvocationResult Busy(DeployedFunction function) =>
         InvocationResult.Fail(
             InvocationStatus.IdempotencyKeyBusy,
-            $"A call of '{function.Address}' with the same idempotency key is still running. Try again "
+            $"A call to '{function.Address}' with the same idempotency key is still running. Try again "
                 + "later."
         );
 
     private static InvocationResult Cut(DeployedFunction function) =>
         InvocationResult.Fail(
             InvocationStatus.IdempotencyKeyBusy,
-            $"A call of '{function.Address}' with the same idempotency key has taken effect, but its "
+            $"A call to '{function.Address}' with the same idempotency key has taken effect, but its "
                 + $"response exceeded {IdempotencyLimits.AnswerBytesMax} bytes and was not stored."
         );
 

@@ -104,5 +104,5 @@ internal sealed class BlobStream(KvBlobReader reader) : Stream
     }
 
     private static NotSupportedException ReadOnly() =>
-        new("The stream of a blob is read-only. Replace the blob with SetBlobAsync instead.");
+        new("Blob streams are read-only. Replace the blob with SetBlobAsync instead.");
 }

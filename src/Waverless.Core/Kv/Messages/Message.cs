@@ -70,7 +70,7 @@ internal sealed record Message(
         {
             throw new ArgumentOutOfRangeException(
                 nameof(options),
-                $"The delay of a message is {options.Delay}; expected 0 to "
+                $"The message delay is {options.Delay}; expected 0 to "
                     + $"{MessageLimits.DelayDaysMax} days."
             );
         }
@@ -107,7 +107,7 @@ internal sealed record Message(
         return NameRules.RefuseFunction(function) is null
             ? new FunctionAddress("", function)
             : throw new ArgumentException(
-                $"'{function}' is not a valid target of a message; expected 'app/function', or the "
+                $"'{function}' is not a valid message target; expected 'app/function', or the "
                     + "name of a function in the same app.",
                 nameof(function)
             );
@@ -124,7 +124,7 @@ internal sealed record Message(
         if (bytes is 0 or > MessageLimits.KeyBytesMax)
         {
             throw new ArgumentException(
-                $"The {what} of a message has {bytes} bytes; expected 1 to "
+                $"The message's {what} is {bytes} bytes long; expected 1 to "
                     + $"{MessageLimits.KeyBytesMax}."
             );
         }

@@ -73,7 +73,7 @@ internal sealed record MessageRefusal(InvocationStatus Status, string Reason)
         {
             return new MessageRefusal(
                 InvocationStatus.PermissionDenied,
-                $"Function '{target}' does not declare 'messages', so functions cannot send to it."
+                $"Function '{target}' does not declare 'messages', so functions cannot send it messages."
             );
         }
 

@@ -41,7 +41,7 @@ internal static class OutgoingMessages
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
-                $"'{sender.Address}' enqueues {count} messages; expected at most "
+                $"'{sender.Address}' tried to enqueue {count} messages; expected at most "
                     + $"{MessageLimits.MessagesMax}."
             );
         }

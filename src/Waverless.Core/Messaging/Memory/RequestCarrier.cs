@@ -38,7 +38,7 @@ internal sealed class RequestCarrier
             return;
         }
 
-        var what = $"{peer.Local} already handles {peer.Options.ServedMax} requests";
+        var what = $"{peer.Local} is already handling {peer.Options.ServedMax} requests";
         var error = new TransportError(TransportErrorCode.Overloaded, peer.Local.Id, what);
         _network.Carry(
             new MemoryPacket(peer, _request.From, _message.Kind),

@@ -58,7 +58,7 @@ internal sealed class StreamRelay
             _error ??= MemoryStreams.Failure(
                 TransportErrorCode.HandlerFailed,
                 _from.Local.Id,
-                $"{_from.Local} has ended the stream because of an error: {failure.GetType().Name}"
+                $"{_from.Local} ended the stream because of an error: {failure.GetType().Name}"
             );
         }
         finally

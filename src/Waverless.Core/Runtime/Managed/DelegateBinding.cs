@@ -34,7 +34,7 @@ internal sealed class DelegateBinding
 
         if (function.Method.ContainsGenericParameters)
         {
-            throw new SignatureException("The delegate's method is an open generic.");
+            throw new SignatureException("The delegate's method has unbound type parameters.");
         }
 
         _parameters = FunctionParameter.Of(function);

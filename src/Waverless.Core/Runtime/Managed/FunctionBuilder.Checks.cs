@@ -54,7 +54,7 @@ public sealed partial class FunctionBuilder
     {
         if (value < min || value > max)
         {
-            throw Bad($"Its {what} {value} is out of range; expected {min} to {max}.");
+            throw Bad($"The {what} setting {value} is out of range; expected {min} to {max}.");
         }
     }
 }

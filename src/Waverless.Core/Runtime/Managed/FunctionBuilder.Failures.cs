@@ -38,12 +38,12 @@ public sealed partial class FunctionBuilder
         {
             if (NameRules.RefuseFunction(name) is { } why)
             {
-                throw Bad($"Its former name '{name}' {why}; expected {NameRules.Expected}.");
+                throw Bad($"The former name '{name}' {why}; expected {NameRules.Expected}.");
             }
 
             if (name == _address.Function)
             {
-                throw Bad($"Its former name '{name}' is its current name; expected another name.");
+                throw Bad($"The former name '{name}' must differ from the current name.");
             }
 
             _formerNames.Add(name);

@@ -290,7 +290,7 @@ public sealed partial class FunctionBuilder
     {
         if (error is < ErrorClass.Failed or > ErrorClass.BadPayload)
         {
-            throw Bad($"Errors of the class '{error}' cannot be retried; expected another class.");
+            throw Bad($"Errors of the class '{error}' cannot be retried.");
         }
 
         _retry = _retry with
@@ -306,7 +306,7 @@ public sealed partial class FunctionBuilder
     {
         if (!Enum.IsDefined(policy))
         {
-            throw Bad($"'{policy}' is not a policy; expected DeadLetter or Park.");
+            throw Bad($"'{policy}' is not a valid policy; expected DeadLetter or Park.");
         }
 
         _onPoison = policy;
@@ -366,7 +366,7 @@ public sealed partial class FunctionBuilder
         {
             if (string.IsNullOrWhiteSpace(field))
             {
-                throw Bad("The name of a sensitive field is empty; expected a name.");
+                throw Bad("The name of a sensitive field must not be empty.");
             }
 
             if (!_sensitive.Contains(field, StringComparer.Ordinal))

@@ -69,8 +69,8 @@ internal static partial class Log
         1405,
         LogLevel.Warning,
         "Function {Function} is overdue: invocation {Invocation} is still running after its timeout "
-            + "of {Limit}. Its event is not retried until it ends. Observe the CancellationToken, or "
-            + "increase 'timeout'."
+            + "of {Limit}. The event is not retried until the invocation ends. Observe the "
+            + "CancellationToken, or increase 'timeout'."
     )]
     public static partial void FunctionOverdue(
         this ILogger log,

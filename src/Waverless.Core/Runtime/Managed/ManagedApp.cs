@@ -55,7 +55,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             return InvocationResult.Fail(
                 InvocationStatus.Overloaded,
                 $"{AbandonedMax} functions of the app '{call.Address.App}' are still running after "
-                    + "their deadlines; expected functions that observe their CancellationToken."
+                    + "their deadlines. Functions must observe their CancellationToken."
             );
         }
 

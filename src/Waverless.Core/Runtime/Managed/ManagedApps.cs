@@ -89,7 +89,7 @@ internal static class ManagedApps
         {
             var why =
                 functions.TrueForAll(function => function.Address.App != app)
-                    ? $"No function of '{app}' was added; expected at least one, or 'shares' in its manifest."
+                    ? $"No functions were added to '{app}'. Add one, or declare 'shares' in its manifest."
                 : share.App == app
                     ? $"It shares '{share.Pattern}' with itself; expected another app."
                 : null;

@@ -24,7 +24,7 @@ internal sealed class WarmMetrics
         _avoided = _meter.CreateCounter<long>(
             WaverlessTelemetry.ColdStartsAvoided,
             "{invocation}",
-            "Invocations that found an instance that was started in advance, by app."
+            "Invocations that used a prewarmed instance, by app."
         );
     }
 

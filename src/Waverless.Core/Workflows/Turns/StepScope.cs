@@ -35,7 +35,7 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
                 if (_isReleased)
                 {
                     throw new InvalidOperationException(
-                        $"Services of '{context.Address}' were requested after the end of their step."
+                        $"Services of '{context.Address}' were requested after the step had ended."
                     );
                 }
 

@@ -65,7 +65,7 @@ internal sealed partial class WorkflowRun
         {
             DivergedAt ??= _at;
             Trouble ??=
-                $"The workflow began with version {version}, but the code has only the versions {oldest} "
+                $"The workflow began with version {version}, but the code supports only versions {oldest} "
                 + $"to {current}.";
             version = current;
         }

@@ -17,7 +17,7 @@ internal sealed partial class WorkflowRun(
 )
 {
     private const string Foreign =
-        "The code waits for a task that does not belong to the workflow. Use the methods of the "
+        "The code awaited a task that does not belong to the workflow. Use the methods of the "
         + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
 
     private readonly SortedDictionary<long, OpenStep> _open = [];

@@ -141,8 +141,8 @@ internal sealed partial class WorkflowTurn
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
-                $"The event '{input.Name}' was not passed to the workflow '{_id}', because its history has "
-                    + $"{_records.Bytes} bytes; expected less than {WorkflowLimits.StoredBytesMax}. The "
+                $"The event '{input.Name}' was not passed to the workflow '{_id}', because its history is "
+                    + $"{_records.Bytes} bytes long (limit: {WorkflowLimits.StoredBytesMax}). The "
                     + "workflow must receive its events and call ContinueAsNew."
             );
         }

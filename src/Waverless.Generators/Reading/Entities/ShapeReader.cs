@@ -46,7 +46,7 @@ internal sealed class ShapeReader(INamedTypeSymbol type, List<IPropertySymbol> p
                 why =
                     (
                         hasAttribute
-                            ? $"'{property.Name}' has an attribute of System.Text.Json"
+                            ? $"'{property.Name}' has a System.Text.Json attribute"
                             : $"'{property.Name}' has the type '{Names.Short(property.Type)}'"
                     ) + Hint;
                 return null;

@@ -94,7 +94,7 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
             .Select(member => new Alert(
                 member.State == MemberState.Out,
                 member.State == MemberState.Out ? "node_out" : "node_silent",
-                $"Node {member.Id} does not answer."
+                $"Node {member.Id} is not responding."
             )
             {
                 Node = member.Id.Value,

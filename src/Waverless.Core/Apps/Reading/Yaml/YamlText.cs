@@ -37,7 +37,7 @@ internal static class YamlText
             errors.Add(
                 valid.Count((byte)'\n') + 1,
                 valid.Length - lineStart + 1,
-                "The file is not valid UTF-8 here",
+                "The file is not valid UTF-8 at this position",
                 "text encoded as UTF-8"
             );
             return null;

@@ -195,7 +195,7 @@ internal sealed class YamlTreeReader
             else
             {
                 var earlier = first[key.Value].Line;
-                _errors.Add(key, $"The key {key.Kind} was already used in line {earlier}");
+                _errors.Add(key, $"The key {key.Kind} was already used on line {earlier}");
             }
         }
 

@@ -122,7 +122,7 @@ internal static class AnswerBinding
         catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
         {
             throw new SignatureException(
-                $"It returns {TypeText.Of(type)}, which cannot be serialized as JSON: {e.Message}"
+                $"The return type {TypeText.Of(type)} cannot be serialized as JSON: {e.Message}"
             );
         }
     }
@@ -139,8 +139,8 @@ internal static class AnswerBinding
         )
         {
             throw new SignatureException(
-                $"It returns {TypeText.Of(type)}; expected nothing, string, byte[], "
-                    + "ReadOnlyMemory<byte>, FunctionResponse, InvocationResult or a type for JSON, "
+                $"The function returns {TypeText.Of(type)}; expected nothing, string, byte[], "
+                    + "ReadOnlyMemory<byte>, FunctionResponse, InvocationResult or a JSON-serializable type, "
                     + "or a Task or ValueTask of one of these."
             );
         }

@@ -27,7 +27,7 @@ internal readonly record struct NeededService(Type Type, object? Key)
     /// </summary>
     public static string HintFor(Type type) =>
         typeof(DbTransaction).IsAssignableFrom(type)
-            ? " Call UsePostgres() of the package Waverless.Storage.Postgres, which provides an "
+            ? " Call UsePostgres() from the package Waverless.Storage.Postgres, which provides an "
                 + "NpgsqlTransaction."
             : "";
 

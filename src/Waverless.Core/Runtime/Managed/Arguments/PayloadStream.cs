@@ -30,7 +30,7 @@ internal static class PayloadStream
                 reader.AdvanceTo(read.Buffer.End);
                 throw new InvocationRefusedException(
                     InvocationStatus.PayloadTooLarge,
-                    $"The payload of '{function}' is longer than its limit of {bytesMax} bytes."
+                    $"The payload of '{function}' exceeds the limit of {bytesMax} bytes."
                 );
             }
 

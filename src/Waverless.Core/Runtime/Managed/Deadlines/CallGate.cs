@@ -33,7 +33,7 @@ internal struct CallGate
     public static InvalidOperationException Ended(FunctionAddress function) =>
         new(
             $"This invocation of '{function}' has ended: it returned, or its deadline passed. "
-                + "Do not use its FunctionContext after that."
+                + "Its FunctionContext can no longer be used."
         );
 
     /// <summary>
@@ -123,7 +123,7 @@ internal struct CallGate
             if (state / One >= BesideMax)
             {
                 throw new InvalidOperationException(
-                    $"{BesideMax} operations of this invocation are in progress; expected at most "
+                    $"{BesideMax} operations of this invocation are in progress, and the limit is "
                         + $"{BesideMax} at once. Await some of them before you start more."
                 );
             }

@@ -45,9 +45,9 @@ internal static class RequestValue
             : part == RequestPart.Route && context.Values?.Route is not null ? "route"
             : "query string";
         var why = WebPayload.IsRequest(context)
-            ? $"it is missing in the {place}. Expected {Expected(type)}."
-            : $"this call is of kind {context.Trigger} and has no {place}. A nullable parameter "
-                + "accepts both.";
+            ? $"it is missing from the {place}. Expected {Expected(type)}."
+            : $"this call is of kind {context.Trigger} and has no {place}. Make the parameter "
+                + "nullable to accept such calls.";
         return Refuse(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {why}");
     }
 
