@@ -62,7 +62,7 @@ public sealed class InvocationRequest
     public string? IdempotencyKey { get; init; }
 
     /// <summary>
-    /// Identity of the caller. Each principal has its own set of idempotency keys.
+    /// Caller to which the idempotency key belongs. Each principal has its own set of idempotency keys.
     /// </summary>
     /// <value>
     /// At most 1,024 bytes. Default: null. Calls without a principal share one set of idempotency

@@ -113,9 +113,12 @@ public sealed class KvBatch
 
     /// <summary>
     /// Sets a blob as the value of its key. The blob becomes visible when the batch is committed,
-    /// and triggers the same functions as any other write. If the blob's writer is disposed before
-    /// the commit, the commit fails with an unmet condition.
+    /// and triggers the same functions as any other write.
     /// </summary>
+    /// <remarks>
+    /// Adds one condition to the batch: the blob must still exist. Disposing the blob's writer before the
+    /// commit deletes the blob, unless a function opened the writer.
+    /// </remarks>
     /// <param name="blob">The blob.</param>
     public KvBatch SetBlob(KvBlob blob)
     {

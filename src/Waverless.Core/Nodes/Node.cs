@@ -449,9 +449,9 @@ internal sealed partial class Node : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits up to <see cref="NodeSettings.CancelTimeout"/> for cancelled functions to end. If a
-    /// function is still running after that, the store closes anyway and rejects the function's
-    /// writes.
+    /// Waits up to <see cref="NodeSettings.CancelTimeout"/> for cancelled functions to end. A function
+    /// that blocks its thread and ignores its token cannot be stopped. The store then closes anyway and
+    /// rejects the function's later writes.
     /// </summary>
     private async Task WaitForCancelledAsync(Task retiring)
     {

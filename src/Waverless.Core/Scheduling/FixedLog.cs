@@ -3,12 +3,12 @@ using System.Numerics;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// Computes -ln(u) in fixed point, with an error below 2^-41. The 64-bit input x represents u = ((x
-/// >> 11) + 1) / 2^53.
+/// Computes -ln(u) in fixed point, with an error below 2^-41. The 64-bit input x represents
+/// u = ((x >> 11) + 1) / 2^53, which is in (0, 1].
 /// </summary>
 /// <remarks>
 /// The results must be identical on every platform and must never change. This class therefore uses
-/// integer arithmetic instead of <c>Math.Log</c>.
+/// integer arithmetic instead of <c>Math.Log</c>, whose last bit can differ between platforms.
 /// </remarks>
 internal static class FixedLog
 {

@@ -7,8 +7,8 @@ namespace Waverless.Scheduling;
 /// estimate is always current. Thread-safe without locks.
 /// </summary>
 /// <remarks>
-/// Each node has a leaky bucket that drains as the node completes the work. Nodes whose ids are equal
-/// modulo <see cref="NodesMax"/> share a bucket.
+/// Each node has a leaky bucket that drains at the estimated rate at which the node completes this
+/// scheduler's work. Nodes whose ids are equal modulo <see cref="NodesMax"/> share a bucket.
 /// </remarks>
 internal sealed class SentWork
 {

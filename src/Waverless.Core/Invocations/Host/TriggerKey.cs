@@ -53,8 +53,8 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
 
     /// <summary>
     /// Adds a revision condition to each delete of the triggering key. A delete that follows the
-    /// function's own write in the same commit gets no condition. Returns the commit unchanged if it
-    /// does not delete the key.
+    /// function's own write in the same commit gets no condition, because that delete removes only the
+    /// function's own value. Returns the commit unchanged if it does not delete the key.
     /// </summary>
     /// <param name="commit">A batch of writes that the function has submitted.</param>
     /// <param name="isOneCommit">

@@ -8,7 +8,7 @@ namespace Waverless.Invocations.Idempotency;
 /// <summary>
 /// Runs calls that have an idempotency key. Only the first call with a key runs the function.
 /// Duplicate calls wait for the first call and receive its response. The idempotency record is
-/// committed with the function's writes, so a call that does not commit leaves no record.
+/// committed with the function's writes, so a call that fails without a commit leaves no record.
 /// </summary>
 internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 {

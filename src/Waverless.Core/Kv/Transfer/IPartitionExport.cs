@@ -1,10 +1,12 @@
 namespace Waverless.Kv.Transfer;
 
-/// <summary>Reads a partition for a move to another node. Not thread-safe.</summary>
+/// <summary>
+/// Reads a whole partition, for example to move it to another node. Only one thread may read at a time.
+/// </summary>
 /// <remarks>
-/// The export returns the partition's initial state, followed by the records that have changed
-/// since. The copy is complete once the partition has stopped accepting commits and all records
-/// have been read.
+/// The export returns the partition's state at the start of the export, followed by the records that
+/// have changed since. The copy is complete once the partition has stopped accepting commits and all
+/// records have been read.
 /// </remarks>
 internal interface IPartitionExport : IDisposable
 {
@@ -27,7 +29,7 @@ internal interface IPartitionExport : IDisposable
     int TouchedCount { get; }
 
     /// <summary>
-    /// Reads the next records of the partition's initial state. Returns false if none are left.
+    /// Reads the next records that existed at the start of the export. Returns false if none are left.
     /// </summary>
     /// <param name="into">The list that receives at least one record.</param>
     /// <param name="bytesMax">The approximate maximum size of the records in bytes.</param>
