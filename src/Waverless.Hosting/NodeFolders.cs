@@ -6,8 +6,8 @@ namespace Waverless.Hosting;
 /// <summary>Provides the paths of the node's files.</summary>
 /// <remarks>
 /// A node uses a temporary folder if it has no data folder or stores its data in a database. The
-/// temporary folder is inside the data folder, if there is one. Creation is deferred until first
-/// use, so a node can start on a read-only file system.
+/// temporary folder is inside the data folder, if there is one. The temporary folder is created on
+/// first use, so a node that needs no app files can start on a read-only file system.
 /// </remarks>
 internal sealed class NodeFolders : IDisposable
 {

@@ -91,9 +91,9 @@ public sealed class WaverlessOptions
     /// KiB.
     /// </summary>
     /// <remarks>
-    /// Dead letters are never deleted to make room. If a new dead letter does not fit, the failing
-    /// function is suspended. Its events wait until dead letters are replayed, are dropped or
-    /// expire.
+    /// Dead letters are never deleted to make room. A dead letter that reaches or exceeds the limit is
+    /// still stored, but the failing function is then suspended. Its events wait until dead letters are
+    /// replayed, are dropped or expire.
     /// </remarks>
     /// <value>Default: 1 GiB. From 1 MiB to 1 TiB.</value>
     public long DeadLetterBytesMax { get; set; } = 1L << 30;

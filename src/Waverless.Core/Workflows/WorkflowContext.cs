@@ -148,8 +148,8 @@ public sealed partial class WorkflowContext
     }
 
     /// <summary>
-    /// Calls a function of any app and waits until the function succeeds. The called function uses
-    /// its own retry settings. A called workflow runs as a child workflow.
+    /// Calls a function of any kind in any app and waits until the function succeeds. The called
+    /// function uses its own retry settings. A called workflow runs as a child workflow.
     /// </summary>
     /// <param name="function">
     /// Address in the form <c>app/function</c>, or the name of a function in the same app. It must accept
@@ -241,7 +241,7 @@ public sealed partial class WorkflowContext
         }
     }
 
-    /// <summary>Adds writes and messages to the workflow's next commit.</summary>
+    /// <summary>Adds writes and messages that are committed with the workflow's progress.</summary>
     /// <remarks>
     /// The workflow must declare the keys that it writes and the targets of its messages. For
     /// conditional writes, call another function.

@@ -12,8 +12,8 @@ internal static class PartArgument
     /// <param name="parameter">The parameter.</param>
     /// <param name="isAlwaysThere">Whether all key patterns contain the placeholder.</param>
     /// <param name="why">
-    /// Reason why the parameter is invalid, as a clause for an error message. Null if the parameter
-    /// is valid.
+    /// Reason why the parameter is invalid, as a clause that completes the error message "the parameter
+    /// has the name of a placeholder, but ...". Null if the parameter is valid.
     /// </param>
     public static Argument? Read(IParameterSymbol parameter, bool isAlwaysThere, out string? why)
     {

@@ -40,8 +40,9 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     public static ViewQuery One(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
 
     /// <summary>
-    /// Creates a query for the trigger state of each node. A node responds after it has applied the
-    /// cluster-wide pause or resume command with revision <paramref name="said"/>.
+    /// Creates a query for the trigger state of each node. Each node first waits up to <see
+    /// cref="HearsWithin"/> for the cluster-wide pause or resume command with revision <paramref
+    /// name="said"/>.
     /// </summary>
     public static ViewQuery All(ulong said) => ViewQuery.Empty.With(Said, $"{said}");
 

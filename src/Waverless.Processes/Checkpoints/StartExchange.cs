@@ -23,8 +23,8 @@ internal sealed class StartExchange(
 )
 {
     /// <summary>
-    /// Downloads and installs the app's start files from another node. Start files make processes
-    /// start faster. Returns false if no valid files are available.
+    /// Downloads and installs start files that another node has created for the app. Start files make
+    /// processes start faster. Returns false if no valid files are available.
     /// </summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public async Task<bool> TryFetchAsync(IStartFiles files, CancellationToken ct)

@@ -7,14 +7,14 @@ namespace Waverless.Processes.Checkpoints;
 /// Provides cache files that speed up the process starts of an app version. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The provider downloads the files from another node, or creates them after the first completed
-/// call. It works in the background and never delays a start.
+/// The provider downloads files that another node has created, or creates the files after the first
+/// completed call. The provider works in the background, and no start waits for it.
 /// </remarks>
 internal sealed class StartFileProvider : IAsyncDisposable
 {
     /// <summary>
     /// Interval between checks for a completed call. Also the initial delay between attempts to
-    /// download the cache files from another node.
+    /// download the cache files that another node has created.
     /// </summary>
     private static readonly TimeSpan _look = TimeSpan.FromSeconds(1);
 

@@ -20,8 +20,8 @@ internal static class LogStatements
 
     /// <summary>Returns the revision of a partition if its epoch is unchanged.</summary>
     /// <remarks>
-    /// The statement is an UPDATE so that it fails on a server that can no longer commit. After a
-    /// failover, a SELECT on the former primary could return a stale revision.
+    /// The statement is an UPDATE so that it succeeds only if the server can still commit durably.
+    /// After a failover, a SELECT on the former primary could return a stale revision.
     /// </remarks>
     public const string Confirm = """
         UPDATE wv_partition SET revision = revision WHERE id = $1 AND epoch = $2 RETURNING revision
@@ -95,7 +95,8 @@ internal static class LogStatements
     /// <summary>Starts a checkpoint and returns its number.</summary>
     /// <remarks>
     /// The statement waits for any running statements of an earlier checkpoint that lost its
-    /// connection. From then on, statements with an older checkpoint number have no effect.
+    /// connection. From then on, statements with an older checkpoint number have no effect, so they
+    /// cannot overwrite newer records.
     /// </remarks>
     public const string BeginCheckpoint = """
         UPDATE wv_partition SET checkpoint = checkpoint + 1 WHERE id = $1 AND epoch = $2

@@ -10,8 +10,8 @@ namespace Waverless.Storage.Recovery;
 /// the last record can be incomplete. Otherwise, any unsynced change may be missing.
 /// </param>
 /// <param name="MayLackCommits">
-/// True if the operating system restarted while the store was open with unsynced commits.
-/// Acknowledged commits may be missing, and their revisions must not be reused.
+/// True if the operating system restarted while the store was open and set to acknowledge commits
+/// without a sync. Acknowledged commits may be missing, and their revisions must not be reused.
 /// </param>
 /// <param name="Manifest">Expected file number and length of RocksDB's manifest.</param>
 /// <param name="Logs">Numbers of the oldest log files when the extent was recorded.</param>

@@ -84,8 +84,8 @@ internal sealed class ModuleInspector
     /// </summary>
     /// <remarks>
     /// WASI reactors use <c>_initialize</c>. TinyGo, AssemblyScript (<c>--exportStart</c>) and C
-    /// programs use <c>_start</c>. If <c>main</c> is a function of the app, <c>_start</c> is
-    /// skipped so that <c>main</c> does not run twice.
+    /// programs with additional exports use <c>_start</c>. If <c>main</c> is a function of the app,
+    /// <c>_start</c> is skipped so that <c>main</c> does not run twice.
     /// </remarks>
     private string? FindInitializer()
     {

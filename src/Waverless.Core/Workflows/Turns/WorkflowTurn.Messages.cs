@@ -97,8 +97,8 @@ internal sealed partial class WorkflowTurn
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
-                // Commit the pending messages now to stay within the size limit of a commit. Do not
-                // save the history yet, because this turn's inputs have not been added to it.
+                // Commit the pending messages now to stay within the number of messages per commit. Do
+                // not save the history yet, because this turn's inputs have not been added to it.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }
