@@ -4,8 +4,9 @@ using System.Runtime.InteropServices;
 namespace Waverless.Cli.Children;
 
 /// <summary>
-/// Runs the CLI in a child process. The child exits when its standard input is closed, so it does not
-/// outlive the parent process.
+/// Runs the CLI in a child process. The child exits when its standard input is closed. The operating
+/// system closes that input when the parent process ends for any reason, so the child does not
+/// outlive the parent.
 /// </summary>
 internal sealed class ToolProcess : IAsyncDisposable
 {

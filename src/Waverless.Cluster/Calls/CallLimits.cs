@@ -10,9 +10,9 @@ internal static class CallLimits
     public const int HopsMax = 4;
 
     /// <summary>
-    /// Number of running invocations at which a partition's owner counts as busy. A busy owner may
-    /// send further events to other nodes. Invocations are counted separately for each concurrency
-    /// limit.
+    /// Number of running invocations at which a partition's owner counts as busy for a function. The
+    /// owner may then send further events for that function to other nodes. Only invocations that
+    /// share the function's concurrency limit are counted.
     /// </summary>
     public const int BusyAt = 16;
 

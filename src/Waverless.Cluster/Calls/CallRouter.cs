@@ -227,8 +227,8 @@ internal sealed class CallRouter(
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
         // Avoid another hop if this node may run the function. This applies to forwarded calls. It
-        // also applies to RPCs if the function has no partition binding, custom scheduler or queued
-        // calls.
+        // also applies to RPCs if the function has no partition binding, custom scheduler or calls
+        // queued on this node.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

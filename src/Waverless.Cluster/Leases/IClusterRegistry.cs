@@ -20,7 +20,7 @@ internal interface IClusterRegistry
     Task<RegistryView> RenewAsync(bool isReady, CancellationToken ct);
 
     /// <summary>
-    /// Assigns shards to new owners. Skips any shard whose owner has changed since the new owner was
+    /// Assigns shards to new owners. Skips any shard whose epoch has changed since the new owner was
     /// chosen.
     /// </summary>
     /// <param name="changes">The new owners.</param>

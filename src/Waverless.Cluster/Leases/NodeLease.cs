@@ -11,8 +11,9 @@ internal sealed class NodeLease(Func<TimeSpan> clock)
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Time without a lease renewal after which a node is removed from the cluster. Longer than
-    /// <see cref="Validity"/>, so that the lease always expires first.
+    /// Time without a lease renewal after which a node is removed from the cluster. The other nodes
+    /// measure this time from the moment at which they saw the last renewal. The time is longer than
+    /// <see cref="Validity"/>, so the lease always expires before the removal.
     /// </summary>
     public static readonly TimeSpan LossDelay = TimeSpan.FromSeconds(6);
 

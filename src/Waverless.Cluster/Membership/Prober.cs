@@ -253,8 +253,9 @@ internal sealed class Prober(
     }
 
     /// <summary>
-    /// Marks the target of an unanswered probe as suspected. Also worsens the local health score if
-    /// the nodes asked to probe indirectly did not reply, because this node may be slow.
+    /// Marks the target of an unanswered probe as suspected. Also worsens the local health score,
+    /// because this node may be slow. If other nodes were asked to probe indirectly, the score
+    /// worsens only by the number of those nodes that did not reply.
     /// </summary>
     private void Fail(TimeSpan now, Probe probe)
     {

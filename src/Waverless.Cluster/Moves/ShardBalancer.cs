@@ -8,9 +8,9 @@ using MemberEntry = Waverless.Cluster.Messages.Wire.MemberEntry;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Distributes shards across the active nodes, a few moves at a time. Runs on the node that hosts the
-/// metadata store. Shards cannot move away from a node that is down, because that node has their
-/// data.
+/// Distributes shards across the workers in service, a few moves at a time. Runs on the node that
+/// hosts the metadata store. Shards cannot move away from a node that is down, because that node has
+/// their data.
 /// </summary>
 /// <param name="parts">The dependencies of moves.</param>
 /// <param name="local">Moves shards away from this node.</param>

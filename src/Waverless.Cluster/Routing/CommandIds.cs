@@ -5,8 +5,8 @@ namespace Waverless.Cluster.Routing;
 
 /// <summary>
 /// Creates command ids for this node's commits, so that a commit can be retried safely after a lost
-/// connection. The class rotates through several client ids, because the store keeps only 64
-/// command ids per client. Thread-safe.
+/// connection. The class rotates through several client ids, because the store keeps only the latest
+/// 64 command ids per client. Thread-safe.
 /// </summary>
 /// <param name="bootId">Identifies this start of the node.</param>
 internal sealed class CommandIds(ulong bootId)

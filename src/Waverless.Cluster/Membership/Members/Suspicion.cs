@@ -42,7 +42,7 @@ internal sealed class Suspicion
 
     /// <summary>
     /// Records that another node also suspects the member. Returns false if that node is already
-    /// recorded, or if the timeout is already at its minimum.
+    /// recorded, or if further nodes cannot shorten the timeout.
     /// </summary>
     public bool Share(NodeId by) => _by.Count <= _sharersMax && _by.Add(by);
 }

@@ -265,8 +265,8 @@ internal sealed class MapFollower(
         if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
         {
             // The new placement map does not derive from this node's map, so their epochs are not
-            // comparable. Replacing the map is safe: EnterAsync has already checked the store for
-            // missing data.
+            // comparable. Replacing the map is safe: EnterAsync has already checked the store. If
+            // data is missing, the node either serves no data or has accepted the loss.
             homes.Adopt(map);
         }
 

@@ -68,8 +68,8 @@ internal sealed class CatalogSnapshot
     }
 
     /// <summary>
-    /// Creates the next snapshot after one app has changed. Rebuilds only the triggers of that app
-    /// and of the apps whose keys its old or new version watches.
+    /// Creates the next snapshot after one app has changed. Rebuilds only the triggers on that app's
+    /// keys, and the triggers on the keys of the apps that its old or new version watches.
     /// </summary>
     private CatalogSnapshot Next(
         Dictionary<string, DeployedApp> apps,

@@ -9,7 +9,7 @@ namespace Waverless.Diagnostics.Runs;
 internal sealed class RunTally
 {
     // The counters are never reset and may wrap around. Instead of resetting them, AddTo saves their
-    // values in the "taken" fields and later reports the difference.
+    // values in the "taken" fields if take is true. Later calls report the difference.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;

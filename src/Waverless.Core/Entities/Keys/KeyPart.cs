@@ -8,7 +8,7 @@ namespace Waverless.Entities.Keys;
 /// <summary>Encodes a value as a part of an entity's key.</summary>
 /// <remarks>
 /// A string of only <c>A-Z a-z 0-9 -</c> is normally unchanged. Other strings are prefixed with
-/// <c>--</c> and escaped. Escaping replaces each UTF-8 byte other than a letter or digit with
+/// <c>--</c> and escaped. Escaping replaces each UTF-8 byte other than an ASCII letter or digit with
 /// <c>-</c> and two hexadecimal digits. A long string is truncated, and its hash is appended.
 /// </remarks>
 internal static class KeyPart

@@ -8,7 +8,8 @@ namespace Waverless.Entities.Storing;
 /// </summary>
 /// <remarks>
 /// An entity write commits only if this record is unchanged. The write also removes from the record
-/// any index that the app does not declare, because the app cannot keep that index up to date.
+/// any index that the writing program does not declare, because that program cannot keep that index
+/// up to date.
 /// </remarks>
 /// <param name="Revision">Revision of the record. Null if it does not exist.</param>
 /// <param name="Names">Names of the indexes. Those that are being built begin with <c>?</c>.</param>

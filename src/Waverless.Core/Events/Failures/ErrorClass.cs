@@ -5,7 +5,8 @@ namespace Waverless.Events;
 /// </summary>
 /// <remarks>
 /// The values are part of the disk format. An attempt does not count if it fails because of overload,
-/// a full queue, a full or failing disk, or a stopping node. These failures have no value.
+/// a full queue, a full or failing disk, or a stopping node. This enum has no member for these
+/// failures.
 /// </remarks>
 public enum ErrorClass : byte
 {

@@ -13,9 +13,9 @@ namespace Waverless.Events;
 /// fails.
 /// </para>
 /// <para>
-/// Replaying a dead letter creates a new event with all its attempts and its own cascade. The event
-/// keeps its identity and error history, but loses its place in the event order. A replayed parked
-/// event runs before the later events of its key.
+/// Replaying a dead letter creates a new event with a reset attempt count and its own cascade. The
+/// event keeps its identity and error history, but loses its place in the event order. A replayed
+/// parked event runs before the later events of its key.
 /// </para>
 /// <para>
 /// In a cluster, each node manages the dead letters of its own partitions. The methods skip nodes
