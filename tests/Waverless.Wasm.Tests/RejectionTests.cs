@@ -177,7 +177,7 @@ public sealed class RejectionTests
         );
         Assert.Equal(AppRejectionCode.LimitExceeded, e.Code);
         Assert.Contains(
-            "starts with 131072000 bytes; the function 'f' may have 67108864",
+            "starts with 131072000 bytes, but the function 'f' is limited to 67108864",
             e.Message,
             StringComparison.Ordinal
         );
