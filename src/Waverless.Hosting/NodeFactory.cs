@@ -44,13 +44,18 @@ internal static class NodeFactory
         }
 
         var probe = services.GetService<NodeProbe>();
-        var node = new Node(
+        var time = services.GetRequiredService<TimeProvider>();
+
+        // NodeFacts reports the mean processor usage since the previous reading of this meter. Start
+        // the meter now, so that the first reading has a value.
+        services.GetRequiredService<ProcessMeter>();
+        return new Node(
             new NodeParts
             {
                 Engine = engine,
                 Runtimes = [.. services.GetServices<IFunctionRuntime>().OrderBy(IsOurs)],
                 Threads = services.GetRequiredService<GuestThreads>(),
-                Time = services.GetRequiredService<TimeProvider>(),
+                Time = time,
                 Alarms = AlarmsOf(services),
                 Scheduler = TaskScheduler.Default,
                 Random = probe?.Random ?? new Random(),
@@ -63,7 +68,10 @@ internal static class NodeFactory
                 Cluster = cluster,
                 Layouts = CreateLayouts(services, options),
                 History = CreateHistory(services, options),
-                Usage = new ProcessUsage(services.GetRequiredService<TimeProvider>()).Read,
+                Usage = new ProcessUsage(time).Read,
+                ProcessLoad = new ProcessMeter(time).Read,
+                OpenOnDemand = () =>
+                    services.GetRequiredService<NodeStart>().OpenAsync(CancellationToken.None),
                 Settings = new NodeSettings
                 {
                     NodeId = cluster?.Self.Value ?? 1,
@@ -89,13 +97,6 @@ internal static class NodeFactory
                 },
             }
         );
-        node.Readiness.Open = () =>
-            services.GetRequiredService<NodeStart>().OpenAsync(CancellationToken.None);
-        node.Runs.Process = new ProcessMeter(services.GetRequiredService<TimeProvider>()).Read;
-
-        // Created with the node, so that the first request for the node's facts has a processor usage.
-        services.GetRequiredService<ProcessMeter>();
-        return node;
     }
 
     /// <summary>Returns the settings and services of the cluster. Null for a single node.</summary>

@@ -19,7 +19,7 @@ internal sealed class NodeReadiness
     /// <summary>
     /// Callback that initializes the node on first use. Null if only the host initializes the node.
     /// </summary>
-    public Func<Task>? Open { get; set; }
+    public Func<Task>? Open { get; init; }
 
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => _ready.Task.IsCompletedSuccessfully;

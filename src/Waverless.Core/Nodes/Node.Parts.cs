@@ -1,14 +1,53 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Scheduling.Loads;
+using Waverless.Scheduling.Warming;
 using Waverless.Timers;
 
 namespace Waverless.Nodes;
 
-/// <content>Creates the dependencies of events and timers.</content>
+/// <content>Creates the components that have many dependencies.</content>
 internal sealed partial class Node
 {
+    private AppWarming CreateWarming(NodeParts parts) =>
+        new(
+            Catalog,
+            new LoadGauge(Catalog, Backlog, parts.Threads) { Usage = parts.Usage },
+            new WarmMetrics(parts.Meters, parts.Labels),
+            parts.Time,
+            parts.Scheduler,
+            parts.Loggers.CreateLogger("Waverless.Scheduling")
+        );
+
+    private InvocationListeners CreateListeners()
+    {
+        var metrics = new InvocationMetrics(_parts.Meters, _parts.Time, _parts.Labels);
+        metrics.Observe(Catalog);
+        HistoryRecorder? recorder = null;
+        InvocationHistory? history = null;
+        if (_parts.History is { } store)
+        {
+            var queue = new HistoryQueue(
+                store,
+                _parts.Scheduler,
+                new HistoryMetrics(_parts.Meters, store)
+            );
+            recorder = new HistoryRecorder(queue, _parts.Settings.NodeId, _parts.Time, BootId);
+            history = new InvocationHistory(store, queue);
+        }
+
+        return new InvocationListeners(Warming, metrics, _spans, _parts.Observer)
+        {
+            Runs = new RunStatistics(_parts.Time) { Process = _parts.ProcessLoad },
+            Recorder = recorder,
+            History = history,
+        };
+    }
+
     private EventParts EventParts(ILogger logger)
     {
         var (engine, settings) = (_parts.Engine, _parts.Settings);

@@ -46,10 +46,11 @@ internal sealed partial class Node : IAsyncDisposable
         var settings = parts.Settings;
         var local = parts.Engine;
         var eventLogger = parts.Loggers.CreateLogger("Waverless.Events");
+        Readiness = new NodeReadiness { Open = parts.OpenOnDemand };
         Catalog = new AppCatalog();
         BootId = (ulong)parts.Random.NextInt64(1, long.MaxValue);
         Backlog = new Backlog(settings.BacklogSoftMax, settings.BacklogHardMax);
-        Warming = new AppWarming(parts, Catalog, Backlog);
+        Warming = CreateWarming(parts);
         _spans = new InvocationSpans(settings.NodeId);
         _tasks = new BackgroundTasks(
             parts.Time,
@@ -137,7 +138,7 @@ internal sealed partial class Node : IAsyncDisposable
             _blobs,
             parts.Time,
             parts.Threads,
-            new InvocationListeners(parts, Catalog, Warming, _spans, BootId),
+            CreateListeners(),
             transactions,
             parts.Loggers,
             runner => new FunctionInvoker(
@@ -288,7 +289,7 @@ internal sealed partial class Node : IAsyncDisposable
     /// Tracks whether the node is ready to serve calls. Initializes the node on demand if the node is
     /// used before the host has started it.
     /// </summary>
-    public NodeReadiness Readiness { get; } = new();
+    public NodeReadiness Readiness { get; }
 
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => Readiness.IsReady && Volatile.Read(ref _stops) == 0;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
+using Waverless.Diagnostics.Runs;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -60,9 +61,19 @@ internal sealed record NodeParts
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>
-    /// Returns the CPU and memory usage of the process. Null if it is not measured.
+    /// Returns the CPU and memory usage that schedulers see. Null if it is not measured.
     /// </summary>
     public Func<NodeUsage>? Usage { get; init; }
+
+    /// <summary>
+    /// Returns the CPU and memory usage for the node's time series. Null if it is not measured.
+    /// </summary>
+    public Func<ProcessLoad>? ProcessLoad { get; init; }
+
+    /// <summary>
+    /// Opens the node if it is used before its host has started. Null if only the host opens the node.
+    /// </summary>
+    public Func<Task>? OpenOnDemand { get; init; }
 
     /// <summary>Stores the history of invocations. Null if no history is kept.</summary>
     public IHistoryStore? History { get; init; }

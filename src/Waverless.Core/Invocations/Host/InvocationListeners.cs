@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.History;
-using Waverless.Nodes;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Invocations;
@@ -10,57 +9,34 @@ namespace Waverless.Invocations;
 /// Notifies all components that track invocations: scheduling, warming, metrics, traces, statistics
 /// and the history. Disabled components cost almost nothing.
 /// </summary>
-internal sealed class InvocationListeners
+internal sealed class InvocationListeners(
+    AppWarming warming,
+    InvocationMetrics metrics,
+    InvocationSpans spans,
+    IInvocationObserver? observer
+)
 {
-    private readonly AppWarming _warming;
-    private readonly InvocationMetrics _metrics;
-    private readonly InvocationSpans _spans;
-    private readonly IInvocationObserver? _observer;
-
-    public InvocationListeners(
-        NodeParts parts,
-        AppCatalog catalog,
-        AppWarming warming,
-        InvocationSpans spans,
-        ulong bootId
-    )
-    {
-        _warming = warming;
-        _spans = spans;
-        _observer = parts.Observer;
-        _metrics = new InvocationMetrics(parts.Meters, parts.Time, parts.Labels);
-        _metrics.Observe(catalog);
-        Runs = new RunStatistics(parts.Time);
-        if (parts.History is { } store)
-        {
-            var metrics = new HistoryMetrics(parts.Meters, store);
-            var queue = new HistoryQueue(store, parts.Scheduler, metrics);
-            Recorder = new HistoryRecorder(queue, parts.Settings.NodeId, parts.Time, bootId);
-            History = new InvocationHistory(store, queue);
-        }
-    }
-
     /// <summary>Statistics of completed invocations, by function and time.</summary>
-    public RunStatistics Runs { get; }
+    public required RunStatistics Runs { get; init; }
 
     /// <summary>
     /// Selects and records invocations for the history. Null if the history is disabled.
     /// </summary>
-    public HistoryRecorder? Recorder { get; }
+    public HistoryRecorder? Recorder { get; init; }
 
     /// <summary>The recorded invocations. Null if the history is disabled.</summary>
-    public InvocationHistory? History { get; }
+    public InvocationHistory? History { get; init; }
 
     /// <summary>Returns the fault that a test injects into an invocation.</summary>
     public InvocationFault FaultOf(Invocation call) =>
-        _observer?.FaultOf(call) ?? InvocationFault.None;
+        observer?.FaultOf(call) ?? InvocationFault.None;
 
     /// <summary>
     /// Records a call that was refused before it started. Returns the given result.
     /// </summary>
     public InvocationResult Refused(DeployedFunction function, in InvocationResult answer)
     {
-        _metrics.Refused(function, answer.Status);
+        metrics.Refused(function, answer.Status);
         return answer;
     }
 
@@ -76,28 +52,28 @@ internal sealed class InvocationListeners
     {
         if (call.Rerun is null)
         {
-            _metrics.Began(function, call);
+            metrics.Began(function, call);
         }
 
-        _observer?.Began(call.Invocation);
-        var isCold = _warming.Began(function);
-        activity = _spans.Begin(call.Invocation, isCold);
+        observer?.Began(call.Invocation);
+        var isCold = warming.Began(function);
+        activity = spans.Begin(call.Invocation, isCold);
         return isCold;
     }
 
     /// <summary>Records the duration of a cold start, up to the start of the function's own code.</summary>
     public void StartedCold(DeployedFunction function, long ticks) =>
-        _metrics.StartedCold(function, ticks);
+        metrics.StartedCold(function, ticks);
 
     /// <summary>Records the end of an invocation.</summary>
     public void Ended(in InvocationEnd end)
     {
-        _observer?.Ended(end);
+        observer?.Ended(end);
         end.Function.Statistics.Ended(end);
-        _warming.Characters.Ended(end);
+        warming.Characters.Ended(end);
         if (!end.IsConflict)
         {
-            _metrics.Ended(end);
+            metrics.Ended(end);
         }
 
         if (end.Activity is { } activity)

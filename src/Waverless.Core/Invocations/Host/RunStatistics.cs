@@ -32,7 +32,7 @@ internal sealed class RunStatistics
     /// <summary>
     /// Callback that measures the CPU and memory usage of the process. Null if usage is not measured.
     /// </summary>
-    public Func<ProcessLoad>? Process { get; set; }
+    public Func<ProcessLoad>? Process { get; init; }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -13,10 +13,8 @@ internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThrea
 
     private float _meanRunMs = RunMsUnknown;
 
-    /// <summary>
-    /// Returns the CPU and memory usage of the process. The default returns 0 for both.
-    /// </summary>
-    public Func<NodeUsage> Usage { get; set; } = static () => default;
+    /// <summary>Returns the CPU and memory usage of the process. Null if it is not measured.</summary>
+    public Func<NodeUsage>? Usage { get; init; }
 
     public NodeLoad Last { get; private set; } = new();
 
@@ -63,7 +61,7 @@ internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThrea
             Active = active,
             Queued = queued,
             BacklogMs = (float)workMs,
-            Usage = Usage(),
+            Usage = Usage?.Invoke() ?? default,
             Warm = WarmApps.Create(warm),
         };
     }

@@ -1,6 +1,5 @@
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Events;
-using Waverless.Nodes;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Loads;
 
@@ -13,25 +12,21 @@ internal sealed class AppWarming : IDisposable
 {
     private readonly WarmMetrics _metrics;
 
-    public AppWarming(NodeParts parts, AppCatalog catalog, Backlog backlog)
+    public AppWarming(
+        AppCatalog catalog,
+        LoadGauge gauge,
+        WarmMetrics metrics,
+        TimeProvider time,
+        TaskScheduler scheduler,
+        ILogger logger
+    )
     {
-        Characters = new FunctionStatisticsTable(parts.Time);
-        Keeper = new WarmKeeper(
-            catalog,
-            Characters,
-            parts.Time,
-            parts.Scheduler,
-            parts.Loggers.CreateLogger("Waverless.Scheduling")
-        );
-        Chains = new ChainWarmer(catalog, Keeper, parts.Time);
-        Gauge = new LoadGauge(catalog, backlog, parts.Threads);
-        if (parts.Usage is { } usage)
-        {
-            Gauge.Usage = usage;
-        }
-
-        Pulse = new LoadMonitor(Characters, Keeper, Gauge, parts.Time, parts.Scheduler);
-        _metrics = new WarmMetrics(parts.Meters, parts.Labels);
+        Characters = new FunctionStatisticsTable(time);
+        Keeper = new WarmKeeper(catalog, Characters, time, scheduler, logger);
+        Chains = new ChainWarmer(catalog, Keeper, time);
+        Gauge = gauge;
+        Pulse = new LoadMonitor(Characters, Keeper, gauge, time, scheduler);
+        _metrics = metrics;
         _metrics.Observe(Keeper, Chains, Characters);
     }
 

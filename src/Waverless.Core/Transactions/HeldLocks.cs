@@ -1,8 +1,8 @@
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Transactions;
+using Waverless.Locks;
 
-namespace Waverless.Locks;
+namespace Waverless.Transactions;
 
 /// <summary>
 /// The locks held by one invocation. A commit of the invocation fails if one of the locks has been
