@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 
@@ -82,3 +83,7 @@ internal static class SupportBundle
         await entry.WriteAsync(text.AsMemory(), ct);
     }
 }
+
+/// <summary>JSON serialization of strings without reflection.</summary>
+[JsonSerializable(typeof(string))]
+internal sealed partial class SupportJson : JsonSerializerContext;

@@ -211,3 +211,18 @@ internal static class ExperimentsCommand
         + string.Concat((run.Get(Only) ?? []).Select(part => $" --only {part}".ToLowerInvariant()))
         + string.Concat((run.Get(Kinds) ?? []).Select(kind => $" --runtime {kind}"));
 }
+
+/// <summary>Groups of experiments that can be run separately.</summary>
+internal enum ExperimentPart
+{
+    /// <summary>Experiments that run the same workloads in each runtime.</summary>
+    Runtimes,
+
+    /// <summary>Experiments that run a sample app for notes on one node.</summary>
+    Notes,
+
+    /// <summary>
+    /// Experiments that run a sample app for notes on three nodes, once with each scheduler.
+    /// </summary>
+    Cluster,
+}

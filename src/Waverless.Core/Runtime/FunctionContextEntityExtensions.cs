@@ -114,3 +114,13 @@ public static class FunctionContextEntityExtensions
         return new FunctionEntityStore(context);
     }
 }
+
+/// <summary>Access to entities from a function.</summary>
+internal sealed class FunctionEntityStore(FunctionContext context) : IEntityStore
+{
+    public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
+
+    public ValueTask<KvPage> ScanAsync(KvRange range) => context.ScanAsync(range);
+
+    public ValueTask<CommitResult> CommitAsync(KvBatch batch) => context.CommitAsync(batch);
+}

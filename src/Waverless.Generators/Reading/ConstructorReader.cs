@@ -85,3 +85,13 @@ internal static class ConstructorReader
         string why
     ) => findings.Add(Finding.At(Rules.BadConstructor, place, type.Name, why));
 }
+
+/// <summary>The constructor call that creates an instance for an invocation.</summary>
+/// <param name="Arguments">
+/// Expressions for the arguments. <c>services</c> is the scope's service provider.
+/// </param>
+/// <param name="Needs">Services that must be registered.</param>
+internal sealed record ClassConstructor(
+    IReadOnlyList<string> Arguments,
+    IReadOnlyList<string> Needs
+);

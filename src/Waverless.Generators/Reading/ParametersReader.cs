@@ -212,3 +212,30 @@ internal sealed class ParametersReader(
     private void Report(DiagnosticDescriptor rule, ISymbol at, params string[] arguments) =>
         findings.Add(Finding.At(rule, at.Locations.FirstOrDefault(), arguments));
 }
+
+/// <summary>The result of reading the parameters of a method.</summary>
+/// <param name="Arguments">Arguments of the call, in order.</param>
+/// <param name="Needs">Services that must be registered.</param>
+internal sealed record ParametersReadResult(
+    IReadOnlyList<Argument> Arguments,
+    IReadOnlyList<string> Needs
+);
+
+/// <summary>Reads parameters that receive the payload as JSON.</summary>
+internal static class JsonPayload
+{
+    public static Argument Read(IParameterSymbol parameter, JsonTypes json)
+    {
+        // For a parameter of a nullable value type, the JSON context only has to contain the
+        // underlying type. An empty payload is read as null.
+        var type = json.Knows(parameter.Type)
+            ? parameter.Type
+            : ParameterShape.Underlying(parameter.Type)!;
+        var read =
+            ParameterShape.AcceptsNull(parameter.Type) && json.Knows(parameter.Type)
+                ? "ReadJsonAsync"
+                : "ReadNeededJsonAsync";
+        var value = $"await {PlainPayload.Payloads}.{read}(context, {json.Metadata(type)})";
+        return PlainPayload.OrElse(parameter, value);
+    }
+}

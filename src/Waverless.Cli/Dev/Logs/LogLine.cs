@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Waverless.Cli.Terminals;
 
 namespace Waverless.Cli.Dev.Logs;
@@ -61,3 +63,22 @@ internal sealed class LogLine(LogEntry first)
         (_count > 1 ? $" x{_count}" : "")
         + (first.Ms is null ? "" : $" {Units.Duration(_totalMs / _count)}");
 }
+
+/// <summary>Converts log entries to JSON.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    UseStringEnumConverter = true
+)]
+[JsonSerializable(typeof(CountedEntry))]
+internal sealed partial class LogJson : JsonSerializerContext
+{
+    /// <summary>Converts a log entry to a JSON object.</summary>
+    /// <param name="entry">The log entry.</param>
+    /// <param name="times">Number of equal entries since the last update.</param>
+    public static JsonElement Of(LogEntry entry, int times) =>
+        JsonSerializer.SerializeToElement(new CountedEntry(entry, times), Default.CountedEntry);
+}
+
+/// <summary>A log entry and the number of equal entries that it represents.</summary>
+internal sealed record CountedEntry(LogEntry Entry, int Times);

@@ -200,3 +200,14 @@ internal sealed class KvsReader(ManifestContext context, string function)
 
     private static string Expected => $"a list of {Fields.List(Words)}";
 }
+
+/// <summary>
+/// The grants and key triggers declared in a function's <c>kvs</c>.
+/// </summary>
+internal sealed record DeclaredKeys(
+    ImmutableArray<KeyPatternGrant> Grants,
+    ImmutableArray<KeyTrigger> Triggers
+)
+{
+    public static DeclaredKeys None { get; } = new([], []);
+}

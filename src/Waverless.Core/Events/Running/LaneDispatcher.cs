@@ -119,3 +119,43 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
         return true;
     }
 }
+
+/// <summary>
+/// Runs a function's queued events on a guest thread. After a limited number of events, this work item
+/// is queued again, so that other work can use the thread.
+/// </summary>
+internal sealed class LaneDrain(FunctionLane lane, LaneDispatcher dispatcher) : IThreadWork
+{
+    public void Run()
+    {
+        while (dispatcher.DrainTurn(lane))
+        {
+            if (dispatcher.TryQueue(this))
+            {
+                return;
+            }
+        }
+    }
+}
+
+/// <summary>Work item that runs the next events of a long-running function on a guest thread.</summary>
+internal sealed class LongDrain(FunctionLane lane, LaneDispatcher dispatcher) : IThreadWork
+{
+    public void Run()
+    {
+        bool more;
+        try
+        {
+            more = dispatcher.DrainTurn(lane);
+        }
+        finally
+        {
+            dispatcher.EndLongDrain();
+        }
+
+        if (more)
+        {
+            dispatcher.Start(lane);
+        }
+    }
+}
