@@ -127,12 +127,12 @@ public sealed class ParallelWorkTests
                 var refused = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
                     await c.CallAsync("shop/price")
                 );
+                answer.SetResult(InvocationResult.Completed());
                 Assert.Contains(
                     $"at most {CallGate.BesideMax}",
                     refused.Message,
                     StringComparison.Ordinal
                 );
-                answer.SetResult(InvocationResult.Completed());
                 await Task.WhenAll(calls);
                 Assert.True((await c.CallAsync("shop/price")).IsCompleted);
             }

@@ -123,8 +123,8 @@ internal struct CallGate
             if (state / One >= BesideMax)
             {
                 throw new InvalidOperationException(
-                    $"{BesideMax} operations of this invocation are in progress, and the limit is "
-                        + $"{BesideMax} at once. Await some of them before you start more."
+                    $"An invocation can have at most {BesideMax} operations in progress. Await some of "
+                        + "them before you start more."
                 );
             }
 
