@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -120,7 +119,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<DrainClock>();
         services.AddSingleton(provider => new SchedulerCatalog(
             provider.GetServices<IScheduler>(),
-            new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
+            new Random(),
             provider.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton(provider => new ClusterSetup(

@@ -106,33 +106,31 @@ public sealed class ProcessOptions
     /// </summary>
     internal IEnumerable<(string Name, object Value, string Expected)> FindDefects()
     {
-        (string Name, TimeSpan Value, TimeSpan Min, TimeSpan Max)[] times =
-        [
-            (nameof(StartTimeout), StartTimeout, _shortest, _hour),
-            (nameof(IdleTimeout), IdleTimeout, _shortest, TimeSpan.FromDays(30)),
-            (nameof(SilenceTimeout), SilenceTimeout, _shortest, _hour),
-            (nameof(StopTimeout), StopTimeout, TimeSpan.Zero, _hour),
-            (nameof(CheckpointTimeout), CheckpointTimeout, _shortest, _hour),
-        ];
-        (string Name, long Value, long Min, long Max)[] counts =
-        [
-            (nameof(FrameBytesMax), FrameBytesMax, 64 << 10, 1 << 30),
-            (nameof(UnreadBytesMax), UnreadBytesMax, 1 << 20, 1L << 40),
-            (nameof(RequestsMax), RequestsMax, 1, 1 << 20),
-            (nameof(TasksMax), TasksMax, 16, 1 << 22),
-            (nameof(KeptBytesMax), KeptBytesMax, 0, 1L << 50),
-        ];
-        return
-        [
-            .. from bound in times
-            where bound.Value < bound.Min || bound.Value > bound.Max
-            select (bound.Name, (object)bound.Value, $"{bound.Min} to {bound.Max}"),
-            .. from bound in counts
-            where bound.Value < bound.Min || bound.Value > bound.Max
-            select (bound.Name, (object)bound.Value, $"{bound.Min} to {bound.Max}"),
-            .. CpusMax is 0 or (>= 0.01 and <= 65_536)
-                ? Array.Empty<(string, object, string)>()
-                : [(nameof(CpusMax), CpusMax, "0, or 0.01 to 65536")],
-        ];
+        List<(string Name, object Value, string Expected)> defects = [];
+        Check(nameof(StartTimeout), StartTimeout, _shortest, _hour);
+        Check(nameof(IdleTimeout), IdleTimeout, _shortest, TimeSpan.FromDays(30));
+        Check(nameof(SilenceTimeout), SilenceTimeout, _shortest, _hour);
+        Check(nameof(StopTimeout), StopTimeout, TimeSpan.Zero, _hour);
+        Check(nameof(CheckpointTimeout), CheckpointTimeout, _shortest, _hour);
+        Check<long>(nameof(FrameBytesMax), FrameBytesMax, 64 << 10, 1 << 30);
+        Check(nameof(UnreadBytesMax), UnreadBytesMax, 1 << 20, 1L << 40);
+        Check<long>(nameof(RequestsMax), RequestsMax, 1, 1 << 20);
+        Check<long>(nameof(TasksMax), TasksMax, 16, 1 << 22);
+        Check(nameof(KeptBytesMax), KeptBytesMax, 0, 1L << 50);
+        if (CpusMax is not (0 or (>= 0.01 and <= 65_536)))
+        {
+            defects.Add((nameof(CpusMax), CpusMax, "0, or 0.01 to 65536"));
+        }
+
+        return defects;
+
+        void Check<T>(string name, T value, T min, T max)
+            where T : IComparable<T>
+        {
+            if (value.CompareTo(min) < 0 || value.CompareTo(max) > 0)
+            {
+                defects.Add((name, value, $"{min} to {max}"));
+            }
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Collections.Immutable;
 
 namespace Waverless.Scheduling;
@@ -10,21 +9,19 @@ namespace Waverless.Scheduling;
 /// </summary>
 internal sealed class SchedulerCatalog
 {
-    private readonly FrozenDictionary<string, IScheduler> _byName;
+    private readonly Dictionary<string, IScheduler> _byName = new(StringComparer.Ordinal);
 
     /// <param name="own">The schedulers that the host has registered.</param>
     /// <param name="random">Provides seeds for schedulers that use random numbers.</param>
     /// <param name="time">The clock of the adaptive scheduler.</param>
     public SchedulerCatalog(IEnumerable<IScheduler> own, Random random, TimeProvider time)
     {
-        var byName = new Dictionary<string, IScheduler>(StringComparer.Ordinal);
         foreach (var scheduler in BuiltIn(random, time).Concat(own))
         {
-            byName[scheduler.Name] = scheduler;
+            _byName[scheduler.Name] = scheduler;
         }
 
-        _byName = byName.ToFrozenDictionary(StringComparer.Ordinal);
-        Names = [.. byName.Keys.Order(StringComparer.Ordinal)];
+        Names = [.. _byName.Keys.Order(StringComparer.Ordinal)];
     }
 
     /// <summary>All names in alphabetical order.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
@@ -34,11 +33,7 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     {
         // Reset _isChecking first, so that a deployment during this check starts another check.
         Interlocked.Exchange(ref _isChecking, 0);
-        var found = ImmutableSortedSet.CreateBuilder(
-            Comparer<FunctionAddress>.Create(
-                (one, other) => string.CompareOrdinal($"{one}", $"{other}")
-            )
-        );
+        var found = new HashSet<FunctionAddress>();
         foreach (var partition in parts.Engine.Partitions.Where(parts.IsLocal))
         {
             try
@@ -51,12 +46,14 @@ internal sealed class MissingFunctions(DeadlineParts parts)
             }
         }
 
-        foreach (var function in found.Except(_found))
+        List<FunctionAddress> sorted = [.. found];
+        sorted.Sort((left, right) => string.CompareOrdinal($"{left}", $"{right}"));
+        foreach (var function in sorted.Except(_found))
         {
             Log.FunctionMissing(parts.Logger, function);
         }
 
-        _found = found.ToImmutable();
+        _found = sorted;
     }
 
     private async ValueTask<HashSet<FunctionAddress>> FindAsync(PartitionId partition)

@@ -22,18 +22,16 @@ internal static class LogCheck
     /// <exception cref="IOException">A file cannot be read.</exception>
     public static LogDamage? Find(string folder, LogExtent extent, bool listsLost)
     {
-        if (extent.Last > 0)
+        if (extent.Last == 0)
         {
-            extent.Manifest.Check(folder);
+            return null;
         }
 
+        extent.Manifest.Check(folder);
         var scan = LogScan.Read(folder, listsLost);
-        var missing = extent
-            .Logs.Except(scan.Files.Select(LogScan.NumberOf))
-            .OrderDescending()
-            .ToList();
+        var missing = extent.Logs.Except(scan.Files.Select(LogScan.NumberOf)).ToList();
         var last = extent.IsSameBoot ? Math.Max(extent.Last, scan.Highest) : extent.Last;
-        if (extent.Last == 0 || (scan.Last >= last && missing.Count == 0))
+        if (scan.Last >= last && missing.Count == 0)
         {
             return null;
         }
@@ -42,7 +40,9 @@ internal static class LogCheck
         using var database = RocksDatabase.OpenReadOnly(folder);
         var reached = database.LatestSequence;
         var firstNeeded = database.FirstNeededLog;
-        var lost = missing.FirstOrDefault(number => number >= firstNeeded && firstNeeded > 0);
+        var lost = missing
+            .OrderDescending()
+            .FirstOrDefault(number => number >= firstNeeded && firstNeeded > 0);
         if (reached >= last && lost == 0)
         {
             return null;
