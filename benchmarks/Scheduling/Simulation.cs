@@ -19,7 +19,7 @@ internal sealed class Simulation
     private readonly Workload _workload;
     private readonly Dictionary<string, FunctionShape> _functions;
     private readonly FunctionStatisticsTable[] _characters;
-    private readonly byte[] _news = new byte[CharacterLimits.ReportBytesMax];
+    private readonly byte[] _news = new byte[StatisticsLimits.ReportBytesMax];
     private readonly SimulatedNode[] _nodes;
     private readonly IScheduler[] _schedulers;
     private readonly Straw[] _straws;
@@ -220,7 +220,7 @@ internal sealed class Simulation
 
         foreach (var next in function.Next ?? [])
         {
-            profile.SetOff(
+            profile.RecordTrigger(
                 FunctionStatisticsTable.HashOf(new FunctionAddress(job.App, next.Function)),
                 FrozenHash.Of(job.App),
                 (long)(job.TookMs * MicrosPerMs)
@@ -270,10 +270,10 @@ internal sealed class Simulation
         // Like the platform, sends new statistics together with the load, as far as they fit.
         var own = _characters[number];
         own.Fold();
-        var told = _news.AsSpan(0, own.Tell(_news));
+        var told = _news.AsSpan(0, own.WriteReport(_news));
         foreach (var other in _characters)
         {
-            if (other != own && !other.Hear(told))
+            if (other != own && !other.TryMergeReport(told))
             {
                 throw new InvalidDataException(
                     "A node cannot read the statistics of another node."

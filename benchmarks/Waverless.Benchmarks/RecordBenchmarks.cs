@@ -18,10 +18,10 @@ public class RecordBenchmarks
     public void Setup()
     {
         _profile = _table.Of(new FunctionAddress("app", "function"))!;
-        _warmth.Made(4);
+        _warmth.OnPrewarmed(4);
         for (var i = 1ul; i <= 4; i++)
         {
-            _profile.SetOff(i, 1, 1);
+            _profile.RecordTrigger(i, 1, 1);
         }
     }
 
@@ -30,7 +30,7 @@ public class RecordBenchmarks
     public void Run()
     {
         _value = (_value * 5) & 0xFFFF | 1;
-        _warmth.Began(1);
+        _warmth.OnStarted(1);
         _profile.Record(Measure.Run, _value);
         _profile.Record(Measure.Payload, 64);
         _profile.Record(Measure.RoundTrips, 2);
@@ -40,7 +40,7 @@ public class RecordBenchmarks
 
     /// <summary>Records that a function has triggered another one.</summary>
     [Benchmark]
-    public void SetOff() => _profile.SetOff(4, 1, 77);
+    public void SetOff() => _profile.RecordTrigger(4, 1, 77);
 
     /// <summary>For comparison: reading the clock, which each invocation does twice.</summary>
     [Benchmark]

@@ -51,7 +51,7 @@ internal static class HealthRoutes
             .Map(
                 RoutePatternFactory.Parse($"/{{{All}}}", defaults: null, parameterPolicies: only),
                 async context =>
-                    await HealthAnswer.WriteAsync(
+                    await HealthResponse.WriteAsync(
                         context,
                         await checks.CheckHealthAsync(context.RequestAborted)
                     )

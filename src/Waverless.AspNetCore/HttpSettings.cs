@@ -23,14 +23,14 @@ internal static class HttpSettings
         var options = new WaverlessHttpOptions();
         services.GetService<IConfiguration>()?.GetSection(Section).Bind(options);
         configure?.Invoke(options);
-        TakeLimitsOfNode(options, services.GetService<IOptions<WaverlessOptions>>()?.Value);
+        ApplyNodeLimits(options, services.GetService<IOptions<WaverlessOptions>>()?.Value);
         return options;
     }
 
     /// <summary>
     /// Applies the node's package limits to uploads, unless uploads have limits of their own.
     /// </summary>
-    private static void TakeLimitsOfNode(WaverlessHttpOptions options, WaverlessOptions? node)
+    private static void ApplyNodeLimits(WaverlessHttpOptions options, WaverlessOptions? node)
     {
         if (node is null || options.Packages != PackageLimits.Default)
         {

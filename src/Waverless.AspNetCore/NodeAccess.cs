@@ -38,16 +38,16 @@ internal sealed class NodeAccess(IServiceProvider services)
     public NodeViews Views => services.GetRequiredService<NodeViews>();
 
     /// <summary>The dead letters of all nodes.</summary>
-    public DeadLetterAnswers DeadLetters => services.GetRequiredService<DeadLetterAnswers>();
+    public DeadLetterResponses DeadLetters => services.GetRequiredService<DeadLetterResponses>();
 
     /// <summary>The jobs of all nodes.</summary>
     public IJobs Jobs => services.GetRequiredService<IJobs>();
 
     /// <summary>The jobs of all nodes, for the management API.</summary>
-    public JobAnswers JobAnswers => services.GetRequiredService<JobAnswers>();
+    public JobResponses JobAnswers => services.GetRequiredService<JobResponses>();
 
     /// <summary>The workflows of all nodes, for the management API.</summary>
-    public WorkflowAnswers WorkflowAnswers => services.GetRequiredService<WorkflowAnswers>();
+    public WorkflowResponses WorkflowAnswers => services.GetRequiredService<WorkflowResponses>();
 
     /// <summary>Record of management requests that changed something.</summary>
     public AuditLog Audit => services.GetRequiredService<AuditLog>();
@@ -73,7 +73,7 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Cancelled when a stopping host no longer waits for running calls.</summary>
     public CancellationToken DrainOver =>
-        (_drain ??= services.GetRequiredService<DrainClock>()).Over;
+        (_drain ??= services.GetRequiredService<DrainClock>()).Expired;
 
     /// <summary>Returns the key-value store of an app.</summary>
     public IKvStore Store(string app) => services.GetRequiredService<Node>().Store(app);

@@ -57,7 +57,7 @@ public static class WaverlessEndpointRouteBuilderExtensions
         EndpointJson.Share(services);
         HostResult.Share(services);
         NodeUrls.Apply(services);
-        NodeGreeting.Register(services);
+        NodeStartupLog.Register(services);
         HostTelemetry.Start(services, ServerSpans.Add);
         var options = HttpSettings.Read(services, configure);
         var routes = endpoints.MapGroup("");
@@ -65,7 +65,7 @@ public static class WaverlessEndpointRouteBuilderExtensions
         FunctionRoutes.Map(routes, node, options);
         if (options.MapManagement)
         {
-            var managed = routes.MapGroup("").WithMetadata(SignIn.TakesKeys);
+            var managed = routes.MapGroup("").WithMetadata(SignIn.ApiKeyMetadata);
             ManagementRoutes.Map(managed, node, options);
             if (options.MapDashboard)
             {

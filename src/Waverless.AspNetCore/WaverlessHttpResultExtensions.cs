@@ -44,7 +44,7 @@ public static class WaverlessHttpResultExtensions
                 FailureDetails.ApplyTo(httpContext);
             }
 
-            return FunctionAnswer.WriteAsync(httpContext, result);
+            return FunctionResponder.WriteAsync(httpContext, result);
         }
     }
 }

@@ -11,7 +11,7 @@ namespace Waverless.Cli;
 internal static class Tool
 {
     /// <summary>Time limit for a command to end after Ctrl+C.</summary>
-    private static readonly TimeSpan EndWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Disables response files, so that values can begin with '@'.</summary>
     private static readonly ParserConfiguration Parsing = new()
@@ -29,12 +29,12 @@ internal static class Tool
         var configuration = new TerminalConfiguration(terminal)
         {
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = terminal.IsProcess ? EndWithin : null,
+            ProcessTerminationTimeout = terminal.IsProcess ? ShutdownTimeout : null,
         };
         var wrong = parsed.Action as ParseErrorAction;
         if (
             (wrong is not null || parsed.Action == parsed.CommandResult.Command.Action)
-            && FindStray(parsed) is { } stray
+            && FindUnknownOption(parsed) is { } stray
         )
         {
             return Fail(
@@ -46,7 +46,7 @@ internal static class Tool
 
         if (wrong is not null)
         {
-            return await TellAsync(parsed, wrong, terminal, ct);
+            return await PrintErrorsAsync(parsed, wrong, terminal, ct);
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, terminal.OutputClosed);
@@ -58,7 +58,7 @@ internal static class Tool
     /// Null if there is none. Arguments that begin with a single '-' are allowed, because they may
     /// be numbers.
     /// </summary>
-    private static string? FindStray(ParseResult parsed)
+    private static string? FindUnknownOption(ParseResult parsed)
     {
         var before = parsed
             .Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
@@ -76,7 +76,7 @@ internal static class Tool
     }
 
     /// <summary>Prints parse errors in the same format as other errors.</summary>
-    private static async Task<int> TellAsync(
+    private static async Task<int> PrintErrorsAsync(
         ParseResult parsed,
         ParseErrorAction wrong,
         Terminal terminal,
@@ -96,12 +96,12 @@ internal static class Tool
             .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .ToList();
         // The parser reports a misspelled word three times. Only the first message has suggestions.
-        if (IsGuess(lines[0]))
+        if (IsSuggestion(lines[0]))
         {
             lines =
             [
                 lines[0],
-                .. lines.Skip(1).TakeWhile(line => !IsGuess(line) && !IsError(line)),
+                .. lines.Skip(1).TakeWhile(line => !IsSuggestion(line) && !IsError(line)),
             ];
         }
         else if (lines.Count > 1)
@@ -124,7 +124,7 @@ internal static class Tool
         return (int)failure.Exit;
     }
 
-    private static bool IsGuess(string line) =>
+    private static bool IsSuggestion(string line) =>
         line.Contains("was not matched", StringComparison.Ordinal);
 
     private static bool IsError(string line) =>

@@ -32,7 +32,7 @@ internal sealed class ClusterConnection : IClusterConnection
     private readonly CancellationTokenSource _stopping = new();
     private readonly AppWarming _warming;
     private readonly ClusterLoads _loads;
-    private readonly Lock _viewing = new();
+    private readonly Lock _viewLock = new();
     private ClusterSnapshot? _view;
     private ulong _epoch;
 
@@ -61,15 +61,17 @@ internal sealed class ClusterConnection : IClusterConnection
         _catalog = catalog;
         MoveSeed = parts.Random.Next();
         var file = cluster.Nodes;
-        Book = new PeerBook(file.Select(node => node.Address));
+        PeerDirectory = new PeerDirectory(file.Select(node => node.Address));
         Homes = HomesOf(cluster);
-        Peers = new PeerClient(cluster.Transport, Book, cluster.Self);
-        var takeoverMax = cluster.Database is null ? TimeSpan.Zero : OwnerRequestLimits.TakeoverMax;
-        var home = new OwnerClient(Peers, Homes, time) { TakeoverMax = takeoverMax };
+        Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self);
+        var takeoverMax = cluster.Database is null
+            ? TimeSpan.Zero
+            : OwnerRequestLimits.TakeoverTimeout;
+        var home = new OwnerClient(Peers, Homes, time) { TakeoverTimeout = takeoverMax };
         var remote = new RemotePartitions(home);
         var deadlocks = new ClusterDeadlocks(Peers, () => View, cluster.Self, bootId, Stopping);
         Locks = new RemoteLocks(home, bootId, deadlocks);
-        Cascades = new CascadeNews(Peers, bootId, tasks.Start, time);
+        Cascades = new CascadeUpdates(Peers, bootId, tasks.Start, time);
         var gate = new RoutingGate(Homes, time);
         Engine = new RoutedEngine(
             parts.Engine,
@@ -96,10 +98,10 @@ internal sealed class ClusterConnection : IClusterConnection
             }
         );
         _warming = warming;
-        _loads = new ClusterLoads(Members, warming.Characters);
+        _loads = new ClusterLoads(Members, warming.Statistics);
         View = _loads.SnapshotOf(Members.Current, 0);
-        _nodeLoss.Learn(Members.Current);
-        Members.Changed += Learn;
+        _nodeLoss.ApplyView(Members.Current);
+        Members.Changed += ApplyView;
         var calls = new RemoteCalls(Peers, time, bootId);
         Picker = new NodePicker(Homes, cluster.Scheduler, parts.Schedulers, () => View)
         {
@@ -110,7 +112,7 @@ internal sealed class ClusterConnection : IClusterConnection
         var exchanges = new RemoteExchanges(Peers, time);
         Router = new CallRouter(Picker, calls, exchanges, new RetryBudget(time), time, spans)
         {
-            TakeoverMax = takeoverMax,
+            TakeoverTimeout = takeoverMax,
         };
     }
 
@@ -122,7 +124,7 @@ internal sealed class ClusterConnection : IClusterConnection
 
     public NodeId Self => Homes.Self;
 
-    public PeerBook Book { get; }
+    public PeerDirectory PeerDirectory { get; }
 
     /// <summary>Sends requests to the other nodes.</summary>
     public PeerClient Peers { get; }
@@ -162,7 +164,7 @@ internal sealed class ClusterConnection : IClusterConnection
     /// Returns the available nodes. The node that stores the cluster's metadata is always included
     /// and comes first.
     /// </summary>
-    public IEnumerable<ClusterNode> Known() =>
+    public IEnumerable<ClusterNode> AvailableNodes() =>
         Members
             .Current.Members.Where(member => member.IsPresent || member.Id == Homes.Coordinator)
             .OrderByDescending(member => member.Id == Homes.Coordinator)
@@ -188,8 +190,8 @@ internal sealed class ClusterConnection : IClusterConnection
     /// <summary>Starts to report the load of this node to the other nodes.</summary>
     public void StartReports()
     {
-        _warming.Pulse.Tell = Report;
-        _warming.Pulse.Wake();
+        _warming.Monitor.Report = Report;
+        _warming.Monitor.Wake();
     }
 
     /// <summary>Announces that the node leaves, and stops listening for other nodes.</summary>
@@ -206,12 +208,12 @@ internal sealed class ClusterConnection : IClusterConnection
     /// <summary>
     /// Returns the version of an app that is deployed on this node. Null if there is none.
     /// </summary>
-    public DeployedApp? InService(string app) => _catalog.Current.Apps.GetValueOrDefault(app);
+    public DeployedApp? FindDeployed(string app) => _catalog.Current.Apps.GetValueOrDefault(app);
 
     /// <summary>
     /// Returns the version of an app on this node. Empty if it is not deployed here.
     /// </summary>
-    public string VersionOf(string app) => InService(app)?.Version.Hash ?? "";
+    public string VersionOf(string app) => FindDeployed(app)?.Version.Hash ?? "";
 
     private static PartitionOwners HomesOf(ClusterParts cluster)
     {
@@ -252,15 +254,15 @@ internal sealed class ClusterConnection : IClusterConnection
             HttpAddress = node.PublicUrl,
         };
 
-    private void Learn(MembershipView view)
+    private void ApplyView(MembershipView view)
     {
         foreach (var member in view.Members)
         {
-            Book.Set(member.Profile.Address);
+            PeerDirectory.Set(member.Profile.Address);
         }
 
-        Look(view);
-        _nodeLoss.Learn(view);
+        UpdateSnapshot(view);
+        _nodeLoss.ApplyView(view);
     }
 
     /// <summary>
@@ -272,20 +274,20 @@ internal sealed class ClusterConnection : IClusterConnection
         var self = Members.Local;
         var isLeaving = self.Profile.IsLeaving || self.State != MemberState.Alive;
         var members = Members.Current;
-        _loads.Tell(load with { IsDraining = isLeaving }, members.Members.Length);
-        Look(members);
+        _loads.Publish(load with { IsDraining = isLeaving }, members.Members.Length);
+        UpdateSnapshot(members);
         var view = View;
         if (view.IndexOf(Self) is >= 0 and var own)
         {
-            _warming.Characters.Speed = 1 / new ClusterLayout(view).RunFactor(own);
+            _warming.Statistics.Speed = 1 / new ClusterLayout(view).RunFactor(own);
         }
     }
 
-    private void Look(MembershipView view)
+    private void UpdateSnapshot(MembershipView view)
     {
-        lock (_viewing)
+        lock (_viewLock)
         {
-            _loads.Hear(view);
+            _loads.ReadReports(view);
             View = _loads.SnapshotOf(view, ++_epoch);
         }
     }

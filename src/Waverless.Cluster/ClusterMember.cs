@@ -29,13 +29,13 @@ namespace Waverless.Cluster;
 /// </summary>
 internal sealed class ClusterMember : IClusterMember
 {
-    private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ClusterConnection _connection;
     private readonly NodeServices _services;
     private readonly TimeProvider _time;
     private readonly PeerRequests _requests = new();
-    private readonly MetadataRestartSignal _life = new();
+    private readonly MetadataRestartSignal _restartSignal = new();
 
     /// <param name="connection">Connects the node to the other nodes.</param>
     /// <param name="services">The services of the node.</param>
@@ -64,11 +64,11 @@ internal sealed class ClusterMember : IClusterMember
                 services.Triggers,
                 services.Readiness,
                 Self,
-                _life,
+                _restartSignal,
                 _time
             );
             Catalog = CreateCatalog(depot);
-            Deployer = new ClusterDeployer(Catalog, Present, _time);
+            Deployer = new ClusterDeployer(Catalog, PresentNodes, _time);
         }
 
         Members.Changed += YieldIfReplaced;
@@ -120,13 +120,13 @@ internal sealed class ClusterMember : IClusterMember
     /// <summary>
     /// The reason why the node does not serve all of its data. Null if it serves all data.
     /// </summary>
-    public DataConcern? DataConcern => DataConcern.Of(this);
+    public DataAlert? DataAlert => DataAlert.Of(this);
 
-    /// <inheritdoc cref="ClusterConnection.Known"/>
-    public IEnumerable<ClusterNode> Known() => _connection.Known();
+    /// <inheritdoc cref="ClusterConnection.AvailableNodes"/>
+    public IEnumerable<ClusterNode> AvailableNodes() => _connection.AvailableNodes();
 
     /// <inheritdoc/>
-    public bool MayArrive(string app) => Catalog?.MayCome(app) == true;
+    public bool MayArrive(string app) => Catalog?.MayBePending(app) == true;
 
     /// <summary>
     /// Starts to listen for other nodes, and catches up with the cluster's state.
@@ -134,7 +134,7 @@ internal sealed class ClusterMember : IClusterMember
     /// <exception cref="IOException">The node cannot listen on its address.</exception>
     public async Task StartAsync(CancellationToken ct)
     {
-        Moves?.Recall();
+        Moves?.LoadStoredMap();
         await _connection.Parts.Transport.ListenAsync(_requests, ct);
         Members.Start();
         await (Leases?.StartAsync() ?? Moves?.StartAsync() ?? Task.CompletedTask);
@@ -149,9 +149,9 @@ internal sealed class ClusterMember : IClusterMember
         // If catching up with the cluster takes too long, the node starts with its local state. The
         // node applies the cluster's deployments as soon as the metadata can be reached.
         await using var timer = _time.CreateTimer(
-            static state => ((ClusterMember)state!).GiveUp(),
+            static state => ((ClusterMember)state!).SkipCatchUp(),
             this,
-            CatchUpMax,
+            CatchUpTimeout,
             Timeout.InfiniteTimeSpan
         );
         await Triggers!.CaughtUp;
@@ -165,7 +165,7 @@ internal sealed class ClusterMember : IClusterMember
         await _connection.StopAsync();
     }
 
-    public void Dispose() => _life.Dispose();
+    public void Dispose() => _restartSignal.Dispose();
 
     /// <summary>
     /// Stops serving data and running events if another process with this node's id was started
@@ -178,7 +178,7 @@ internal sealed class ClusterMember : IClusterMember
             return;
         }
 
-        Homes.Yield(DataConcern.Replaced(Self).Text);
+        Homes.SuspendAll(DataAlert.Replaced(Self).Text);
         _services.Handover.End();
         foreach (var partition in _connection.Engine.Inner.Partitions)
         {
@@ -187,10 +187,10 @@ internal sealed class ClusterMember : IClusterMember
         }
     }
 
-    private void GiveUp()
+    private void SkipCatchUp()
     {
-        Triggers!.GiveUp();
-        Catalog!.GiveUp();
+        Triggers!.SkipCatchUp();
+        Catalog!.SkipCatchUp();
     }
 
     private void Serve()
@@ -207,7 +207,7 @@ internal sealed class ClusterMember : IClusterMember
         );
         partitions.Serve(_requests);
         new LockRequests(locks, partitions, _time).Serve(_requests);
-        new CallRequests(_services.Invoker, Self, _connection.InService, _time).Serve(_requests);
+        new CallRequests(_services.Invoker, Self, _connection.FindDeployed, _time).Serve(_requests);
         new ExchangeRequests(_services.Invoker).Serve(_requests);
         new EventRequests(_services.Runner, _services.Catalog, _services.Parts.Threads).Serve(
             _requests
@@ -225,7 +225,7 @@ internal sealed class ClusterMember : IClusterMember
             ClusterMessages.View,
             ViewRequest.Parser,
             async (_, request, _, ct) =>
-                _connection.Parts.AnswerView is { } answer
+                _connection.Parts.ViewHandler is { } answer
                     ? PeerCodec.Reply(await answer(request, ct))
                     : PeerCodec.Refuse(Refusal.Types.Code.NotReady, "The node has no views.")
         );
@@ -243,11 +243,11 @@ internal sealed class ClusterMember : IClusterMember
         var recovery = new CatalogRecovery(
             store,
             depot,
-            () => Moves?.Follower.HasPutBack == true,
+            () => Moves?.Follower.HasRestoredMap == true,
             _time,
             logger
         );
-        return new ClusterCatalog(store, depot, record, recovery, _life, _time, logger);
+        return new ClusterCatalog(store, depot, record, recovery, _restartSignal, _time, logger);
     }
 
     private ShardLeases? CreateLeases() =>
@@ -259,13 +259,13 @@ internal sealed class ClusterMember : IClusterMember
                     Database = database,
                     Engine = _connection.Engine.Inner,
                     Owners = Homes,
-                    Book = _connection.Book,
+                    PeerDirectory = _connection.PeerDirectory,
                     Members = Members,
                     Events = _services.Handover,
                     Deadlines = _services.Deadlines,
                     Locks = _services.Locks,
                     Arrived = _services.PartitionArrived,
-                    Life = _life,
+                    RestartSignal = _restartSignal,
                     Start = _services.Tasks.Start,
                     Ready = _services.Ready,
                     Stopping = _connection.Stopping,
@@ -296,7 +296,7 @@ internal sealed class ClusterMember : IClusterMember
         var (nodes, data) = (parts.Nodes, parts.Data);
         var random = new Random(_connection.MoveSeed);
         ulong NewId() => (ulong)random.NextInt64(1, long.MaxValue);
-        var notes = new NodeNotes(transfer, engine);
+        var notes = new NodeStateStore(transfer, engine);
         var others = nodes.Select(node => node.Id).Where(id => id != Self);
         var recovery = new MapRecovery(store, Homes, [.. others], data, NewId, _time, logger);
         var entry = new ClusterEntry(store, notes, self, nodes, data, logger);
@@ -305,7 +305,7 @@ internal sealed class ClusterMember : IClusterMember
             {
                 Engine = engine,
                 Transfer = transfer,
-                Notes = notes,
+                NodeState = notes,
                 Homes = Homes,
                 Peers = Peers,
                 Follower = new MapFollower(
@@ -314,7 +314,7 @@ internal sealed class ClusterMember : IClusterMember
                     recovery,
                     entry,
                     _services.BootId,
-                    _life,
+                    _restartSignal,
                     _time,
                     logger
                 ),
@@ -330,18 +330,18 @@ internal sealed class ClusterMember : IClusterMember
                 Random = new Random(random.Next()),
                 Logger = logger,
                 Metrics = new MoveMetrics(_services.Parts.Meters),
-                Passed = parts.MovePassed,
+                OnStep = parts.OnMoveStep,
             }
         )
         {
             Leaving = Members.BeginLeave,
-            IsQuiet = () => _services.Warming.Gauge.Last.Active == 0,
+            IsIdle = () => _services.Warming.Gauge.Last.Active == 0,
         };
     }
 
     /// <summary>
     /// Returns the nodes that a deployment waits for: all members that are alive, leaving or suspected.
     /// </summary>
-    private List<NodeId> Present() =>
+    private List<NodeId> PresentNodes() =>
         [.. Members.Current.Members.Where(member => member.IsPresent).Select(member => member.Id)];
 }

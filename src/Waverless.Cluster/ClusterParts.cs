@@ -50,7 +50,7 @@ internal sealed record ClusterParts : IClusterConnector
     /// <summary>
     /// Called after each step of a move, so that tests can stop a node after that step.
     /// </summary>
-    public Action<MoveStep> MovePassed { get; init; } = static _ => { };
+    public Action<MoveStep> OnMoveStep { get; init; } = static _ => { };
 
     public required IScheduler Scheduler { get; init; }
 
@@ -65,7 +65,7 @@ internal sealed record ClusterParts : IClusterConnector
     /// <summary>
     /// Handles the requests of other nodes for a view of this node. Null if the node has no views.
     /// </summary>
-    public Func<ViewRequest, CancellationToken, ValueTask<ViewReply>>? AnswerView { get; init; }
+    public Func<ViewRequest, CancellationToken, ValueTask<ViewReply>>? ViewHandler { get; init; }
 
     /// <inheritdoc/>
     public IClusterConnection Connect(

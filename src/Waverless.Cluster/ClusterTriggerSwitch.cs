@@ -33,14 +33,14 @@ internal sealed class ClusterTriggerSwitch(
 ) : ITriggerSwitch
 {
     /// <summary>Key whose value is the last command: <c>paused</c> or <c>running</c>.</summary>
-    private const string Record = "triggers";
+    private const string CommandKey = "triggers";
 
     private readonly TaskCompletionSource _caughtUp = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private TaskCompletionSource _next = NewSignal();
-    private ulong _done;
-    private volatile bool _isHeld;
+    private ulong _applied;
+    private volatile bool _isPaused;
 
     private static ReadOnlySpan<byte> Paused => "paused"u8;
 
@@ -50,7 +50,7 @@ internal sealed class ClusterTriggerSwitch(
     /// Key under which this node stores the revision of the last pause or resume command that it
     /// applied.
     /// </summary>
-    private string Done => $"{Record}/{self}";
+    private string AppliedKey => $"{CommandKey}/{self}";
 
     /// <summary>Whether triggers are paused on this node.</summary>
     public bool ArePaused => own.ArePaused;
@@ -58,34 +58,34 @@ internal sealed class ClusterTriggerSwitch(
     /// <summary>
     /// Whether triggers are paused on this node because of a command for the whole cluster.
     /// </summary>
-    public bool IsClusterHeld => _isHeld && own.ArePaused;
+    public bool IsClusterPaused => _isPaused && own.ArePaused;
 
     /// <summary>
     /// Completes when the node has applied the last pause or resume command, or when
-    /// <see cref="GiveUp"/> is called.
+    /// <see cref="SkipCatchUp"/> is called.
     /// </summary>
     public Task CaughtUp => _caughtUp.Task;
 
     /// <summary>
     /// Completes <see cref="CaughtUp"/> although the last command may not be applied yet.
     /// </summary>
-    public void GiveUp() => _caughtUp.TrySetResult();
+    public void SkipCatchUp() => _caughtUp.TrySetResult();
 
     public async ValueTask PauseAsync(CancellationToken ct = default) =>
-        await ReachAsync(await SayAsync(true, ct), ct);
+        await WaitAppliedAsync(await PublishAsync(true, ct), ct);
 
     public async ValueTask ResumeAsync(CancellationToken ct = default) =>
-        await ReachAsync(await SayAsync(false, ct), ct);
+        await WaitAppliedAsync(await PublishAsync(false, ct), ct);
 
     /// <summary>
     /// Writes a cluster-wide pause or resume command to the cluster's metadata. Returns the revision
     /// of the command.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async ValueTask<ulong> SayAsync(bool paused, CancellationToken ct)
+    public async ValueTask<ulong> PublishAsync(bool paused, CancellationToken ct)
     {
-        await ready.Use().OrCancelledAsync(ct);
-        var batch = new KvBatch().Set((KvKey)Record, paused ? Paused : Running);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var batch = new KvBatch().Set((KvKey)CommandKey, paused ? Paused : Running);
         var result = await metadata.CommitAsync(batch, ct);
         return result.IsCommitted ? result.Revision.Number : throw Unreachable(result.Reason);
     }
@@ -94,12 +94,12 @@ internal sealed class ClusterTriggerSwitch(
     /// Waits until this node has applied a pause or resume command whose revision is at least
     /// <paramref name="number"/>.
     /// </summary>
-    public async Task ReachAsync(ulong number, CancellationToken ct)
+    public async Task WaitAppliedAsync(ulong number, CancellationToken ct)
     {
         while (true)
         {
             var next = Volatile.Read(ref _next).Task;
-            if (Volatile.Read(ref _done) >= number)
+            if (Volatile.Read(ref _applied) >= number)
             {
                 return;
             }
@@ -115,7 +115,7 @@ internal sealed class ClusterTriggerSwitch(
             // Failures are not logged here. The loop that watches the catalog reads the same
             // partition, and logs the same failures.
             static _ => { },
-            DeployLimits.RetryPause,
+            DeployLimits.RetryDelay,
             life,
             time,
             ct
@@ -127,11 +127,11 @@ internal sealed class ClusterTriggerSwitch(
         while (true)
         {
             into.ResetWrittenCount();
-            var said = await metadata.GetAsync(Record, into, ct);
+            var said = await metadata.GetAsync(CommandKey, into, ct);
             var isHeld = into.WrittenSpan.SequenceEqual(Paused);
-            if (said.Found && said.Number != await DoneAsync(ct))
+            if (said.Found && said.Number != await ReadAppliedAsync(ct))
             {
-                await own.TurnAsync(isHeld, ct);
+                await own.SetPausedAsync(isHeld, ct);
             }
 
             // Record that this node has applied the command. The write fails if a newer command was
@@ -139,19 +139,19 @@ internal sealed class ClusterTriggerSwitch(
             // command.
             if (await ConfirmAsync(said, ct) is { } position)
             {
-                _isHeld = isHeld;
-                Volatile.Write(ref _done, said.Number);
+                _isPaused = isHeld;
+                Volatile.Write(ref _applied, said.Number);
                 Interlocked.Exchange(ref _next, NewSignal()).TrySetResult();
                 _caughtUp.TrySetResult();
-                await SaidAnewAsync(position, ct);
+                await WaitForCommandAsync(position, ct);
             }
         }
     }
 
-    private async Task<ulong?> DoneAsync(CancellationToken ct)
+    private async Task<ulong?> ReadAppliedAsync(CancellationToken ct)
     {
         var into = new ArrayBufferWriter<byte>(20);
-        await metadata.GetAsync(Done, into, ct);
+        await metadata.GetAsync(AppliedKey, into, ct);
         return ulong.TryParse(into.WrittenSpan, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
@@ -159,12 +159,12 @@ internal sealed class ClusterTriggerSwitch(
 
     private async Task<Revision?> ConfirmAsync(KvRead said, CancellationToken ct)
     {
-        KvKey record = Record;
+        KvKey record = CommandKey;
         var batch = new KvBatch();
         _ = said.Found ? batch.RequireRevision(record, said.Number) : batch.RequireAbsent(record);
         var number = said.Number.ToString(CultureInfo.InvariantCulture);
         var result = await metadata.CommitAsync(
-            batch.Set((KvKey)Done, Encoding.UTF8.GetBytes(number)),
+            batch.Set((KvKey)AppliedKey, Encoding.UTF8.GetBytes(number)),
             ct
         );
         return result.Status switch
@@ -175,11 +175,11 @@ internal sealed class ClusterTriggerSwitch(
         };
     }
 
-    private async Task SaidAnewAsync(Revision after, CancellationToken ct)
+    private async Task WaitForCommandAsync(Revision after, CancellationToken ct)
     {
         await foreach (var change in metadata.WatchAsync(after, 0, ct))
         {
-            if (change.Key.ToString() == Record)
+            if (change.Key.ToString() == CommandKey)
             {
                 return;
             }

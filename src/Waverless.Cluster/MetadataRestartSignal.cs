@@ -12,7 +12,7 @@ internal sealed class MetadataRestartSignal : IDisposable
     public CancellationToken Current => Volatile.Read(ref _current).Token;
 
     /// <summary>Restarts all loops that watch the metadata.</summary>
-    public void Renew() =>
+    public void Restart() =>
         // The previous token source is not disposed, because running loops may still use its token.
         Interlocked.Exchange(ref _current, new CancellationTokenSource()).Cancel();
 

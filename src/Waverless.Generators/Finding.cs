@@ -5,7 +5,7 @@ namespace Waverless.Generators;
 /// <summary>An error or a warning and its place in the source.</summary>
 internal sealed record Finding(
     DiagnosticDescriptor Descriptor,
-    SourcePlace? Place,
+    LocationData? LocationData,
     EquatableArray<string> Arguments
 )
 {
@@ -13,12 +13,12 @@ internal sealed record Finding(
         DiagnosticDescriptor descriptor,
         Location? location,
         params string[] arguments
-    ) => new(descriptor, SourcePlace.Of(location), new EquatableArray<string>([.. arguments]));
+    ) => new(descriptor, LocationData.Of(location), new EquatableArray<string>([.. arguments]));
 
     public Diagnostic ToDiagnostic() =>
         Diagnostic.Create(
             Descriptor,
-            Place?.ToLocation() ?? Location.None,
+            LocationData?.ToLocation() ?? Location.None,
             [.. Arguments.Cast<object>()]
         );
 }

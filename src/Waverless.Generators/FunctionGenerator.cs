@@ -47,7 +47,7 @@ public sealed class FunctionGenerator : IIncrementalGenerator
                 {
                     output.AddSource(
                         "WaverlessGeneratedFunctions.g.cs",
-                        AllWriter.Write(all.Left, all.Right)
+                        AddAllWriter.Write(all.Left, all.Right)
                     );
                 }
             }
@@ -58,11 +58,11 @@ public sealed class FunctionGenerator : IIncrementalGenerator
         );
         context.RegisterSourceOutput(
             classes.SelectMany(static (read, _) => read.Declared).Collect(),
-            static (output, all) => ReportTwice(output, all)
+            static (output, all) => ReportDuplicates(output, all)
         );
-        foreach (var trigger in Names.Starts)
+        foreach (var trigger in Names.TriggerAttributes)
         {
-            RegisterStray(context, trigger);
+            RegisterOrphanCheck(context, trigger);
         }
     }
 
@@ -97,9 +97,9 @@ public sealed class FunctionGenerator : IIncrementalGenerator
     private static string HintOf(FunctionSet set) =>
         set.Namespace.Length == 0 ? set.GeneratedName : $"{set.Namespace}.{set.GeneratedName}";
 
-    private static void ReportTwice(
+    private static void ReportDuplicates(
         SourceProductionContext output,
-        IReadOnlyCollection<Declared> declared
+        IReadOnlyCollection<DeclaredAddress> declared
     )
     {
         foreach (var same in declared.GroupBy(one => one.Address).Where(group => group.Count() > 1))
@@ -107,8 +107,8 @@ public sealed class FunctionGenerator : IIncrementalGenerator
             foreach (var one in same)
             {
                 var finding = new Finding(
-                    Rules.Twice,
-                    one.Place,
+                    Rules.DuplicateAddress,
+                    one.LocationData,
                     new EquatableArray<string>([same.Key, $"{same.Count()}"])
                 );
                 output.ReportDiagnostic(finding.ToDiagnostic());
@@ -116,7 +116,7 @@ public sealed class FunctionGenerator : IIncrementalGenerator
         }
     }
 
-    private static void RegisterStray(
+    private static void RegisterOrphanCheck(
         IncrementalGeneratorInitializationContext context,
         string trigger
     ) =>

@@ -24,7 +24,7 @@ internal static class Rules
         "The name '{0}' {1}"
     );
 
-    public static readonly DiagnosticDescriptor Twice = Error(
+    public static readonly DiagnosticDescriptor DuplicateAddress = Error(
         "WVL004",
         "Several functions with the same address",
         "The function '{0}' is declared {1} times; give each method its own name with [Function(\"name\")]"
@@ -36,7 +36,7 @@ internal static class Rules
         "The method '{0}' cannot be a function: {1}"
     );
 
-    public static readonly DiagnosticDescriptor NotStarted = Error(
+    public static readonly DiagnosticDescriptor MissingTrigger = Error(
         "WVL006",
         "The function has no trigger",
         "The method '{0}' has attributes for functions, but no trigger; add [Function] or a trigger"
@@ -85,7 +85,7 @@ internal static class Rules
         "The parameter '{0}' {1}"
     );
 
-    public static readonly DiagnosticDescriptor BadAnswer = Error(
+    public static readonly DiagnosticDescriptor BadReturnType = Error(
         "WVL014",
         "The return type is not supported",
         "The method '{0}' returns '{1}'; {2}"

@@ -7,7 +7,7 @@ namespace Waverless.Hosting;
 /// </summary>
 internal static class DisposableFolder
 {
-    private const string Names = "waverless-*";
+    private const string SearchPattern = "waverless-*";
     private const string ClaimFile = "IN-USE";
 
     /// <summary>Marks a folder as in use until the returned stream is disposed.</summary>
@@ -25,7 +25,7 @@ internal static class DisposableFolder
     /// </summary>
     public static void DeleteAbandoned(string parent)
     {
-        foreach (var folder in Directory.EnumerateDirectories(parent, Names))
+        foreach (var folder in Directory.EnumerateDirectories(parent, SearchPattern))
         {
             try
             {

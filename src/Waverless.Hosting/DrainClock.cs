@@ -10,7 +10,7 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed class DrainClock : IDisposable
 {
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _expired = new();
     private readonly TimeSpan _timeout;
     private readonly ITimer _timer;
     private readonly CancellationTokenRegistration _stopping;
@@ -38,7 +38,7 @@ internal sealed class DrainClock : IDisposable
     }
 
     /// <summary>Cancelled when the drain timeout has passed.</summary>
-    public CancellationToken Over => _over.Token;
+    public CancellationToken Expired => _expired.Token;
 
     /// <summary>Starts the timeout. Later calls have no effect.</summary>
     public void Begin()
@@ -62,7 +62,7 @@ internal sealed class DrainClock : IDisposable
     {
         try
         {
-            _over.Cancel();
+            _expired.Cancel();
         }
         catch (AggregateException)
         {

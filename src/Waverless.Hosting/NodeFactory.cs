@@ -30,7 +30,7 @@ namespace Waverless.Hosting;
 internal static class NodeFactory
 {
     /// <summary>Maximum delay between two attempts to process an event.</summary>
-    private static readonly TimeSpan RetryLongest = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
 
     public static Node Create(IServiceProvider services)
     {
@@ -46,20 +46,20 @@ internal static class NodeFactory
         var probe = services.GetService<NodeProbe>();
         var time = services.GetRequiredService<TimeProvider>();
 
-        // NodeFacts reports the mean processor usage since the previous reading of this meter. Start
+        // NodeDetails reports the mean processor usage since the previous reading of this meter. Start
         // the meter now, so that the first reading has a value.
         services.GetRequiredService<ProcessMeter>();
         return new Node(
             new NodeParts
             {
                 Engine = engine,
-                Runtimes = [.. services.GetServices<IFunctionRuntime>().OrderBy(IsOurs)],
+                Runtimes = [.. services.GetServices<IFunctionRuntime>().OrderBy(IsBuiltIn)],
                 Threads = services.GetRequiredService<GuestThreads>(),
                 Time = time,
-                Alarms = AlarmsOf(services),
+                AlarmTime = PreciseTimeOf(services),
                 Scheduler = TaskScheduler.Default,
                 Random = probe?.Random ?? new Random(),
-                Pauses = probe?.Pauses,
+                DelayClock = probe?.DelayClock,
                 Activity = probe?.Activity,
                 Observer = probe?.Observer,
                 Meters = services.GetRequiredService<IMeterFactory>(),
@@ -77,7 +77,7 @@ internal static class NodeFactory
                     NodeId = cluster?.Self.Value ?? 1,
                     BacklogSoftMax = options.BacklogMax,
                     AttemptsMax = options.AttemptsMax,
-                    RetryLongest = RetryLongest,
+                    MaxRetryDelay = MaxRetryDelay,
                     Deferred = new()
                     {
                         TimersMax = options.TimersMax,
@@ -110,22 +110,22 @@ internal static class NodeFactory
                     services.GetRequiredService<NodeFolders>(),
                     services.GetRequiredService<AppInstaller>
                 ),
-                AnswerView = (request, ct) =>
-                    services.GetRequiredService<NodeViews>().AnswerAsync(request, ct),
+                ViewHandler = (request, ct) =>
+                    services.GetRequiredService<NodeViews>().HandleAsync(request, ct),
             };
 
     /// <summary>
     /// Returns whether a runtime is built in. Built-in runtimes are tried last, so that custom
     /// runtimes take precedence.
     /// </summary>
-    private static bool IsOurs(IFunctionRuntime runtime) =>
+    private static bool IsBuiltIn(IFunctionRuntime runtime) =>
         runtime is ManagedRuntime or WasmFunctionRuntime or ProcessFunctionRuntime;
 
     /// <summary>
     /// Returns the time provider with the node's precise timers. Null if the host has registered
     /// its own <see cref="TimeProvider"/>, which then also supplies the timers.
     /// </summary>
-    private static PreciseTimeProvider? AlarmsOf(IServiceProvider services) =>
+    private static PreciseTimeProvider? PreciseTimeOf(IServiceProvider services) =>
         services.GetRequiredService<TimeProvider>() == TimeProvider.System
             ? services.GetRequiredService<PreciseTimeProvider>()
             : null;

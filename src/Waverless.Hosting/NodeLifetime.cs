@@ -21,7 +21,7 @@ internal sealed class NodeLifetime(
     IHostApplicationLifetime? lifetime = null
 ) : IHostedService, IDisposable
 {
-    private ITimer? _looks;
+    private ITimer? _sampleTimer;
     private bool _isStopped;
     private CancellationTokenRegistration _started;
 
@@ -29,15 +29,15 @@ internal sealed class NodeLifetime(
     {
         await start.OpenAsync(cancellationToken);
         var step = TimeSpan.FromSeconds(RunLimits.StepSeconds);
-        _looks = time.CreateTimer(_ => node.Runs.Look(), null, step, step);
+        _sampleTimer = time.CreateTimer(_ => node.Runs.Tick(), null, step, step);
         joins.Resume();
         if (lifetime is null)
         {
-            node.BeginEvents();
+            node.StartEvents();
         }
         else
         {
-            _started = lifetime.ApplicationStarted.Register(node.BeginEvents);
+            _started = lifetime.ApplicationStarted.Register(node.StartEvents);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class NodeLifetime(
         await joins.DisposeAsync();
         drain.Begin();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            drain.Over,
+            drain.Expired,
             cancellationToken
         );
         await node.StopAsync(either.Token);
@@ -60,6 +60,6 @@ internal sealed class NodeLifetime(
     public void Dispose()
     {
         _started.Dispose();
-        _looks?.Dispose();
+        _sampleTimer?.Dispose();
     }
 }

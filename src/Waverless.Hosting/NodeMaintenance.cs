@@ -24,7 +24,7 @@ internal sealed class NodeMaintenance(
 
     public Task<BackupReport> BackupAsync(string folder, CancellationToken ct = default) =>
         engine is RocksDbStorageEngine rocks && folders.Packages is not null
-            ? installer.BetweenInstallsAsync(() => BackupAsync(rocks, folder, ct), ct)
+            ? installer.RunExclusiveAsync(() => BackupAsync(rocks, folder, ct), ct)
             : Store.BackupAsync(folder, ct);
 
     public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default) =>

@@ -18,7 +18,7 @@ internal sealed record NodeProbe
     /// Clock for the short delays between attempts, which must elapse even while the node's test clock is
     /// stopped.
     /// </summary>
-    public required TimeProvider Pauses { get; init; }
+    public required TimeProvider DelayClock { get; init; }
 
     /// <summary>Source of the node's random numbers, such as those of retry delays.</summary>
     public required Random Random { get; init; }

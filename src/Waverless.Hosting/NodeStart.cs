@@ -47,7 +47,7 @@ internal sealed class NodeStart(
         var began = time.GetTimestamp();
         if (node.Cluster is { } member && cluster.Joined is { } folder)
         {
-            new KnownNodesWriter(member, folder, logger).Follow();
+            new KnownNodesWriter(member, folder, logger).Start();
         }
 
         var apps = 0;

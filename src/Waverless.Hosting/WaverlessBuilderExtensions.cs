@@ -17,7 +17,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds apps and functions to a node and changes its settings.</summary>
 public static class WaverlessBuilderExtensions
 {
-    private const string Reflects = "Binds a delegate's parameters and results by reflection.";
+    private const string ReflectionMessage =
+        "Binds a delegate's parameters and results by reflection.";
 
     /// <summary>
     /// Adds an app from a folder with an <c>app.yaml</c> or from a zip file, or all apps in a
@@ -50,8 +51,8 @@ public static class WaverlessBuilderExtensions
     /// <exception cref="ArgumentException">
     /// The address or the signature of the delegate is invalid.
     /// </exception>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionMessage)]
+    [RequiresDynamicCode(ReflectionMessage)]
     public static IWaverlessBuilder AddFunction(
         this IWaverlessBuilder builder,
         string address,

@@ -15,9 +15,9 @@ namespace Waverless.Hosting;
 internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOptions>
 {
     private const long HistoryBytesMin = 1L << 20;
-    private const long HistoryBytesMost = 1L << 36;
-    private const long LetterBytesMin = 1L << 20;
-    private const long LetterBytesMost = 1L << 40;
+    private const long HistoryBytesMax = 1L << 36;
+    private const long DeadLetterBytesMin = 1L << 20;
+    private const long DeadLetterBytesMax = 1L << 40;
     private const long DeferredMax = 1_000_000_000;
     private static readonly TimeSpan DrainTimeoutMax = TimeSpan.FromHours(1);
     private static readonly TimeSpan RetentionMin = TimeSpan.FromMinutes(1);
@@ -62,7 +62,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, nameof(options.DeadLetterRetention), options.DeadLetterRetention, Range);
         }
 
-        if (options.DeadLetterBytesMax is < LetterBytesMin or > LetterBytesMost)
+        if (options.DeadLetterBytesMax is < DeadLetterBytesMin or > DeadLetterBytesMax)
         {
             const string Range = "1048576 to 1099511627776";
             Add(defects, nameof(options.DeadLetterBytesMax), options.DeadLetterBytesMax, Range);
@@ -125,7 +125,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
 
     private static void CheckHistory(List<string> defects, WaverlessOptions options)
     {
-        if (options.HistoryBytesMax is not (0 or >= HistoryBytesMin and <= HistoryBytesMost))
+        if (options.HistoryBytesMax is not (0 or >= HistoryBytesMin and <= HistoryBytesMax))
         {
             const string Range = "0 for no history, or 1048576 to 68719476736";
             Add(defects, nameof(options.HistoryBytesMax), options.HistoryBytesMax, Range);

@@ -84,7 +84,7 @@ public static class WaverlessServiceCollectionExtensions
     /// uses reflection, because a direct reference to Waverless.AspNetCore would be circular.
     /// </summary>
     private static void AddWeb(IServiceCollection services) =>
-        Type.GetType("Waverless.AspNetCore.Functions.AccessAnswer, Waverless.AspNetCore")
+        Type.GetType("Waverless.AspNetCore.Functions.AccessResponse, Waverless.AspNetCore")
             ?.GetMethod("Register")
             ?.Invoke(null, [services]);
 
@@ -165,7 +165,7 @@ public static class WaverlessServiceCollectionExtensions
     private static void AddViews(IServiceCollection services)
     {
         services.AddSingleton<ProcessMeter>();
-        services.AddSingleton<NodeFacts>();
+        services.AddSingleton<NodeDetails>();
         services.AddSingleton<NodeAlerts>();
         services.AddSingleton<INodeView, NodesView>();
         services.AddSingleton<INodeView, OverviewView>();
@@ -176,9 +176,9 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<INodeView, KeysView>();
         services.AddSingleton<INodeView, LocksView>();
         services.AddSingleton<INodeView, TimersView>();
-        services.AddSingleton<DeadLetterAnswers>();
-        services.AddSingleton<JobAnswers>();
-        services.AddSingleton<WorkflowAnswers>();
+        services.AddSingleton<DeadLetterResponses>();
+        services.AddSingleton<JobResponses>();
+        services.AddSingleton<WorkflowResponses>();
         foreach (var name in DeadLetterView.Names)
         {
             services.AddSingleton<INodeView>(provider => new DeadLetterView(
@@ -230,8 +230,8 @@ public static class WaverlessServiceCollectionExtensions
         View(node => new HistoryEntryView(node.History));
         View(node => new HistoryRecordView(node.History));
         View(node => new TraceView(node.History));
-        View(node => new KeyChangesView(node.Past));
-        View(node => new PastValueView(node.Past));
+        View(node => new KeyChangesView(node.KeyHistory));
+        View(node => new PastValueView(node.KeyHistory));
     }
 
     private static void AddOptions(IServiceCollection services)

@@ -10,7 +10,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds workflows to a node.</summary>
 public static class WaverlessWorkflowExtensions
 {
-    private const string Reflects = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
+    private const string ReflectionMessage = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
 
     /// <summary>
     /// Adds a workflow: code that can wait for days, and continues after restarts. Start it with
@@ -30,8 +30,8 @@ public static class WaverlessWorkflowExtensions
     /// workflow.
     /// </param>
     /// <exception cref="ArgumentException">The address or the configuration is invalid.</exception>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionMessage)]
+    [RequiresDynamicCode(ReflectionMessage)]
     public static IWaverlessBuilder AddWorkflow<TIn>(
         this IWaverlessBuilder builder,
         string address,
@@ -47,8 +47,8 @@ public static class WaverlessWorkflowExtensions
     /// <param name="code">Code of the workflow.</param>
     /// <param name="configure">Sets keys, limits and further triggers.</param>
     /// <exception cref="ArgumentException">The address or the configuration is invalid.</exception>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionMessage)]
+    [RequiresDynamicCode(ReflectionMessage)]
     public static IWaverlessBuilder AddWorkflow<TIn, TOut>(
         this IWaverlessBuilder builder,
         string address,
@@ -91,8 +91,8 @@ public static class WaverlessWorkflowExtensions
         Action<FunctionBuilder>? configure = null
     ) => builder.Add(WorkflowFunction.Create(address, code, input, output, configure));
 
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionMessage)]
+    [RequiresDynamicCode(ReflectionMessage)]
     private static JsonTypeInfo<T> TypeOf<T>() =>
         (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 }

@@ -80,7 +80,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     /// Description of the resource limits that the system supports. Null before the first process
     /// app is loaded.
     /// </summary>
-    public string? Bounds => _groups.IsValueCreated ? _groups.Value.Summary : null;
+    public string? LimitsSummary => _groups.IsValueCreated ? _groups.Value.Summary : null;
 
     public OverdueRuns Overdue { get; }
 
@@ -95,7 +95,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
             throw Reject(app, "programs can run only on Linux and macOS.");
         }
 
-        var folder = await Task.Run(() => _folders.Provide(package), ct);
+        var folder = await Task.Run(() => _folders.Acquire(package), ct);
         StartFolder? starts = null;
         try
         {
@@ -105,14 +105,14 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
                 command.Find(folder, variables.GetValueOrDefault("PATH"))
                 ?? throw Reject(app, $"'{command.Program}' is not installed, or not in PATH.");
             var plan = new StartPlan(app, folder, program, command.Arguments, variables);
-            plan = plan with { Program = await _shims.BehindAsync(plan) };
+            plan = plan with { Program = await _shims.ResolveAsync(plan) };
             var key = StartKey.Of(package.ContentHash, plan);
             starts = await Task.Run(() => _starts.Take(app, key), ct);
             await Task.Run(() => PrepareStarts(starts, package, folder), ct);
             plan = plan with { Variables = StartVariables(package, starts, variables) };
-            var checkpointer = await CheckpointerAsync(package, plan.Program);
+            var checkpointer = await GetCheckpointerAsync(package, plan.Program);
             var isOriginal = await Task.Run(() => IsOriginal(package, folder), ct);
-            var source = Source(plan, package, starts, checkpointer, isOriginal);
+            var source = CreateSource(plan, package, starts, checkpointer, isOriginal);
             var instance = new SharedInstance(app, source, _options, _time, _log);
             var loaded = new ProcessApp(Unload, instance, _deadlines, Overdue, _time);
             return isOriginal ? new OriginalApp(loaded, _time) : loaded;
@@ -136,7 +136,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
                 _starts.Return(starts, isKept);
             }
 
-            _folders.Leave(folder);
+            _folders.Release(folder);
         }
     }
 
@@ -152,7 +152,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     /// <summary>Makes files from earlier runs of the node available to an app version.</summary>
     private static void PrepareStarts(StartFolder starts, AppPackage package, string folder)
     {
-        starts.Date(folder, package.ArtifactPath!);
+        starts.SetTimestamp(folder, package.ArtifactPath!);
         Bytecode.Move(starts.Compiled, folder);
     }
 
@@ -191,7 +191,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     /// Returns the tool that creates checkpoints of an app: the app's JDK if it supports CRaC,
     /// otherwise CRIU.
     /// </summary>
-    private async Task<ICheckpointer> CheckpointerAsync(AppPackage package, string program)
+    private async Task<ICheckpointer> GetCheckpointerAsync(AppPackage package, string program)
     {
         if (!_options.Checkpoints)
         {
@@ -212,7 +212,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
         return _criu;
     }
 
-    private IInstanceSource Source(
+    private IInstanceSource CreateSource(
         StartPlan plan,
         AppPackage package,
         StartFolder starts,
@@ -231,7 +231,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
         );
         var source = new CheckpointedSource(
             plan,
-            Learned(plan, package, starts),
+            GetStartupCache(plan, package, starts),
             starter,
             starts,
             checkpointer,
@@ -248,13 +248,21 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     /// Returns the provider of startup caches, such as compiled scripts. The caches speed up starts
     /// without a checkpoint. Returns null if the artifact type has no cache.
     /// </summary>
-    private StartFileProvider? Learned(StartPlan plan, AppPackage package, StartFolder starts)
+    private StartFileProvider? GetStartupCache(
+        StartPlan plan,
+        AppPackage package,
+        StartFolder starts
+    )
     {
         IStartFiles? files = package.Artifact switch
         {
             ArtifactKind.Jar => new ClassArchive(plan, starts),
             ArtifactKind.Node => new CompiledScripts(starts.Compiled, _ => true, needsEnd: true),
-            ArtifactKind.Python => new CompiledScripts(plan.Folder, Bytecode.Is, needsEnd: false),
+            ArtifactKind.Python => new CompiledScripts(
+                plan.Folder,
+                Bytecode.IsBytecode,
+                needsEnd: false
+            ),
             _ => null,
         };
         if (files is null)
@@ -262,7 +270,7 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
             return null;
         }
 
-        var use = StartKey.Everywhere(package.ContentHash, plan);
+        var use = StartKey.ForCluster(package.ContentHash, plan);
         var exchange = new StartExchange(_cluster, plan.App, use, starts, plan.Folder, _log);
         return new StartFileProvider(files, exchange, _time);
     }

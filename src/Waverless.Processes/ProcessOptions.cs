@@ -6,7 +6,7 @@ namespace Waverless.Processes;
 /// </summary>
 public sealed class ProcessOptions
 {
-    private static readonly TimeSpan _shortest = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _minTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan _hour = TimeSpan.FromHours(1);
 
     /// <summary>Maximum time between the start of a process and its readiness.</summary>
@@ -107,11 +107,11 @@ public sealed class ProcessOptions
     internal IEnumerable<(string Name, object Value, string Expected)> FindDefects()
     {
         List<(string Name, object Value, string Expected)> defects = [];
-        Check(nameof(StartTimeout), StartTimeout, _shortest, _hour);
-        Check(nameof(IdleTimeout), IdleTimeout, _shortest, TimeSpan.FromDays(30));
-        Check(nameof(SilenceTimeout), SilenceTimeout, _shortest, _hour);
+        Check(nameof(StartTimeout), StartTimeout, _minTimeout, _hour);
+        Check(nameof(IdleTimeout), IdleTimeout, _minTimeout, TimeSpan.FromDays(30));
+        Check(nameof(SilenceTimeout), SilenceTimeout, _minTimeout, _hour);
         Check(nameof(StopTimeout), StopTimeout, TimeSpan.Zero, _hour);
-        Check(nameof(CheckpointTimeout), CheckpointTimeout, _shortest, _hour);
+        Check(nameof(CheckpointTimeout), CheckpointTimeout, _minTimeout, _hour);
         Check<long>(nameof(FrameBytesMax), FrameBytesMax, 64 << 10, 1 << 30);
         Check(nameof(UnreadBytesMax), UnreadBytesMax, 1 << 20, 1L << 40);
         Check<long>(nameof(RequestsMax), RequestsMax, 1, 1 << 20);

@@ -23,14 +23,14 @@ internal static class NodeEndpoint
         if (options.Address is not { Length: > 0 } address)
         {
             var own = await FindOwnAsync(database);
-            return new NodeAddress(default, own.ToString(), FreePort(own));
+            return new NodeAddress(default, own.ToString(), FindFreePort(own));
         }
 
         var colon = address.LastIndexOf(':');
         var hasPort = colon > 0 && address.IndexOf(':', StringComparison.Ordinal) == colon;
         if (!hasPort && !address.Contains(']', StringComparison.Ordinal))
         {
-            return new NodeAddress(default, address, FreePort(IPAddress.Any));
+            return new NodeAddress(default, address, FindFreePort(IPAddress.Any));
         }
 
         var host = address[..colon].Trim('[', ']');
@@ -79,7 +79,7 @@ internal static class NodeEndpoint
     }
 
     /// <summary>Returns a port that is free for both UDP and TCP.</summary>
-    private static int FreePort(IPAddress address)
+    private static int FindFreePort(IPAddress address)
     {
         while (true)
         {

@@ -25,9 +25,9 @@ internal sealed class PostgresCluster(
 ) : ISharedDatabase, IAsyncDisposable
 {
     /// <summary>Maximum time that a starting host waits for the database.</summary>
-    private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly ILogger _logger = loggers.CreateLogger("Waverless.Storage.Postgres");
@@ -108,16 +108,16 @@ internal sealed class PostgresCluster(
             }
             catch (StorageException e)
             {
-                if (time.GetElapsedTime(began) > StartMax)
+                if (time.GetElapsedTime(began) > StartTimeout)
                 {
                     throw new ClusterSetupException(
-                        $"{e.Message} The host stopped retrying after {StartMax.TotalSeconds:0} s.",
+                        $"{e.Message} The host stopped retrying after {StartTimeout.TotalSeconds:0} s.",
                         e
                     );
                 }
 
                 PostgresLogMessages.Waiting(_logger, e.Message);
-                await Task.Delay(RetryPause, time);
+                await Task.Delay(RetryDelay, time);
             }
         }
     }

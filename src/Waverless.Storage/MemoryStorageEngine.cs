@@ -73,7 +73,7 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
                 Listener = listener,
                 Time = time,
                 Issued = IssuedNumbers.Open(keyspace, static () => 0),
-                Life = StoreHeader.Open(keyspace, "the memory disk", time.GetUtcNow(), NewId),
+                Identity = StoreHeader.Open(keyspace, "the memory disk", time.GetUtcNow(), NewId),
                 Sync = false,
                 SharedLog = _log,
                 Background = static work => work(),

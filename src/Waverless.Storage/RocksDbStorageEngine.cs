@@ -71,15 +71,15 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         {
             if (_log is not null)
             {
-                database.SkipLog();
+                database.DisableLog();
             }
 
             var keyspace = new RocksKeyspace(
                 database,
                 options.Folder,
                 new DiskGuard(
-                    options.DiskReserveBytes ?? DiskRoom.Reserve(options),
-                    () => DiskRoom.FreeBytes(options.Folder)
+                    options.DiskReserveBytes ?? DiskSpace.Reserve(options),
+                    () => DiskSpace.FreeBytes(options.Folder)
                 )
             );
             _backup = new EngineBackup(database, options.Folder, time);
@@ -99,7 +99,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
                     Limits = options.Limits,
                     Listener = listener,
                     Time = time,
-                    Life = life,
+                    Identity = life,
                     Issued = issued,
                     Metrics = metrics,
                     Logger = options.Logger,
@@ -256,7 +256,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
             return;
         }
 
-        if (mark.Found.MayLackCommits)
+        if (mark.RecordedExtent.MayLackCommits)
         {
             var batch = new RecordBatch();
             RestoreStamp.JumpAll(batch, keyspace, now);
@@ -278,7 +278,8 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     {
         ArgumentException.ThrowIfNullOrEmpty(folder);
         return (
-            _backup ?? throw new InvalidOperationException("The storage engine has not been opened.")
+            _backup
+            ?? throw new InvalidOperationException("The storage engine has not been opened.")
         ).RunAsync(folder, beside, ct);
     }
 }

@@ -23,7 +23,7 @@ public static class StoreBackup
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(backup);
-        var full = Full(backup);
+        var full = GetFullPath(backup);
         return await GuardAsync(
             full,
             async () => (await BackupCheck.RunAsync(full, ct)).Report(full)
@@ -61,12 +61,12 @@ public static class StoreBackup
         ArgumentException.ThrowIfNullOrEmpty(backup);
         ArgumentException.ThrowIfNullOrEmpty(folder);
         ArgumentNullException.ThrowIfNull(time);
-        var (from, to) = (Full(backup), Full(folder));
+        var (from, to) = (GetFullPath(backup), GetFullPath(folder));
         var restore = new StoreRestore(from, to, time.GetUtcNow());
         return await GuardAsync(to, async () => (await restore.RunAsync(ct)).Report(from));
     }
 
-    private static string Full(string path) =>
+    private static string GetFullPath(string path) =>
         Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
     private static async Task<BackupReport> GuardAsync(string place, Func<Task<BackupReport>> work)

@@ -66,6 +66,6 @@ public static class StoreRepair
     )
     {
         ArgumentNullException.ThrowIfNull(time);
-        return Task.Run(() => new LogRepair(folder).BeginAnew(time.GetUtcNow()), ct);
+        return Task.Run(() => new LogRepair(folder).StartIncarnation(time.GetUtcNow()), ct);
     }
 }

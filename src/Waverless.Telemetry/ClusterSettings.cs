@@ -9,15 +9,15 @@ internal static class ClusterSettings
 {
     /// <summary>Returns the id of the node. 1 if the node is not in a cluster.</summary>
     public static uint NodeOf(IServiceProvider services) =>
-        Ask(services, cluster => cluster.FindSelf()?.Id.Value) ?? 1;
+        ReadSetting(services, cluster => cluster.FindSelf()?.Id.Value) ?? 1;
 
     /// <summary>
     /// Returns the address of the cluster's Loki. Null if the cluster file does not contain one.
     /// </summary>
     public static string? LokiOf(IServiceProvider services) =>
-        Ask(services, cluster => cluster.FindLoki());
+        ReadSetting(services, cluster => cluster.FindLoki());
 
-    private static T? Ask<T>(IServiceProvider services, Func<ClusterSetup, T?> question)
+    private static T? ReadSetting<T>(IServiceProvider services, Func<ClusterSetup, T?> question)
     {
         try
         {

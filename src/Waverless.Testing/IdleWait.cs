@@ -11,9 +11,9 @@ internal sealed class IdleWait(TestSession session, Node node)
     /// Time without any progress after which a function that has set a timer counts as waiting for
     /// that timer.
     /// </summary>
-    private static readonly TimeSpan StalledAfter = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(50);
 
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
     private readonly HashSet<DeadLetterId> _reported = [];
 
     private TimeSpan Limit => session.Options.Timeout;
@@ -32,7 +32,7 @@ internal sealed class IdleWait(TestSession session, Node node)
         {
             var changes = session.Activity.Changes;
             var idle = session.Activity.WhenIdle();
-            await Task.WhenAny(idle, Task.Delay(StalledAfter, ct));
+            await Task.WhenAny(idle, Task.Delay(StallTimeout, ct));
             ct.ThrowIfCancellationRequested();
             if (idle.IsCompleted)
             {
@@ -47,7 +47,7 @@ internal sealed class IdleWait(TestSession session, Node node)
 
             if (TimeProvider.System.GetElapsedTime(since) > Limit)
             {
-                throw Busy();
+                throw StillBusyError();
             }
         }
     }
@@ -57,7 +57,7 @@ internal sealed class IdleWait(TestSession session, Node node)
     /// </summary>
     public async Task AdvanceAsync(TimeSpan by, CancellationToken ct)
     {
-        await _turn.EnterAsync(ct);
+        await _gate.EnterAsync(ct);
         try
         {
             await SettleAsync(canMove: true, ct);
@@ -82,7 +82,7 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
         finally
         {
-            _turn.Exit();
+            _gate.Exit();
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class IdleWait(TestSession session, Node node)
 
     /// <summary>Waits until a call has completed, at most for the test's time limit.</summary>
     /// <exception cref="TimeoutException">The call takes longer than the time limit.</exception>
-    public async Task<T> WithinAsync<T>(Task<T> running, CancellationToken ct)
+    public async Task<T> WithTimeoutAsync<T>(Task<T> running, CancellationToken ct)
     {
         if (!running.IsCompleted)
         {
@@ -122,7 +122,7 @@ internal sealed class IdleWait(TestSession session, Node node)
             await over.CancelAsync();
             if (first != running && !ct.IsCancellationRequested)
             {
-                throw Busy();
+                throw StillBusyError();
             }
         }
 
@@ -144,7 +144,7 @@ internal sealed class IdleWait(TestSession session, Node node)
         return session.Activity.IsIdle && changes == session.Activity.Changes;
     }
 
-    private TimeoutException Busy()
+    private TimeoutException StillBusyError()
     {
         var functions = session
             .Recorder.Running.GroupBy(function => function)

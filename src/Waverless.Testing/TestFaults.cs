@@ -16,7 +16,7 @@ public sealed class TestFaults
     /// </summary>
     public const string SeedVariable = "WAVERLESS_TEST_SEED";
 
-    private const double ShareDefault = 0.2;
+    private const double DefaultShare = 0.2;
 
     private readonly Lock _lock = new();
     private readonly List<(FunctionAddress Function, InvocationFault Fault)> _planned = [];
@@ -73,7 +73,7 @@ public sealed class TestFaults
     /// </summary>
     /// <param name="seed">Seed, for example from <see cref="RepeatAsync"/>.</param>
     /// <param name="share">Share of the invocations that are affected, from 0 to 1.</param>
-    public void Randomize(int seed, double share = ShareDefault)
+    public void Randomize(int seed, double share = DefaultShare)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(share);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(share, 1);
@@ -123,7 +123,7 @@ public sealed class TestFaults
                 return fault;
             }
 
-            if (_random is not var (seed, share) || !call.IsOfEvent)
+            if (_random is not var (seed, share) || !call.IsEventTriggered)
             {
                 return InvocationFault.None;
             }

@@ -25,7 +25,7 @@ internal sealed class TestSession
         {
             Activity = Activity,
             Observer = Recorder,
-            Pauses = TimeProvider.System,
+            DelayClock = TimeProvider.System,
             Random = new Random(0),
         };
     }

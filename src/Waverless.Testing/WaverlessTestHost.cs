@@ -88,7 +88,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             throw;
         }
 
-        return Own(
+        return TakeOwnership(
             host,
             async () =>
             {
@@ -131,7 +131,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             ct
         );
         var host = program.Host;
-        return Own(
+        return TakeOwnership(
             host,
             async () =>
             {
@@ -257,7 +257,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         }
     }
 
-    private static WaverlessTestHost Own(IHost host, Func<Task> stop)
+    private static WaverlessTestHost TakeOwnership(IHost host, Func<Task> stop)
     {
         var test = host.Services.GetWaverlessTestHost();
         test._stop = stop;
@@ -290,7 +290,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             _node.Runner.Stopping
         );
         var running = _node.Invoker.InvokeAsync(request, either.Token).AsTask();
-        return await _idle.WithinAsync(running, ct);
+        return await _idle.WithTimeoutAsync(running, ct);
     }
 
     private static T? Read<T>(in InvocationResult result) =>

@@ -30,7 +30,7 @@ public static class WaverlessTestingExtensions
         }
 
         services.AddWaverless();
-        services.PostConfigure<WaverlessOptions>(StayAlone);
+        services.PostConfigure<WaverlessOptions>(MakeStandalone);
         services.RemoveAll<ISharedDatabase>();
         services.Replace(
             ServiceDescriptor.Singleton<TimeProvider>(provider =>
@@ -68,7 +68,7 @@ public static class WaverlessTestingExtensions
     }
 
     /// <summary>Removes the settings that connect the node to a cluster or a data folder.</summary>
-    private static void StayAlone(WaverlessOptions options)
+    private static void MakeStandalone(WaverlessOptions options)
     {
         options.DataFolder = null;
         (options.ClusterFile, options.NodeId) = (null, null);

@@ -57,7 +57,7 @@ public sealed record TransportLimits
     public TimeSpan DeadAfter { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Time without received data after which a ping is sent.</summary>
-    internal TimeSpan PingAfter => DeadAfter / 4;
+    internal TimeSpan PingInterval => DeadAfter / 4;
 
     /// <summary>
     /// Delay after the first failed attempt to connect. It doubles with each further failure.

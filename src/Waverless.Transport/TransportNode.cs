@@ -12,9 +12,9 @@ namespace Waverless.Transport;
 internal sealed class TransportNode
 {
     /// <summary>Interval at which timeouts are checked.</summary>
-    public static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(25);
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(25);
 
-    private const int BootBytes = 16;
+    private const int BootIdBytes = 16;
 
     public TransportNode(TransportOptions options)
     {
@@ -38,8 +38,8 @@ internal sealed class TransportNode
     public string Cluster { get; }
 
     /// <summary>Random id of this run of the node. It changes with each start.</summary>
-    public ByteString Boot { get; } =
-        ByteString.CopyFrom(RandomNumberGenerator.GetBytes(BootBytes));
+    public ByteString BootId { get; } =
+        ByteString.CopyFrom(RandomNumberGenerator.GetBytes(BootIdBytes));
 
     /// <summary>Requests that this node has sent and that wait for a reply.</summary>
     public InFlight Sent { get; }

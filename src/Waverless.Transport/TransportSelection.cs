@@ -28,13 +28,13 @@ internal static class TransportSelection
 
         if (options.Kind == TransportKind.Quic)
         {
-            throw new PlatformNotSupportedException(Missing);
+            throw new PlatformNotSupportedException(NoQuicMessage);
         }
 
-        return (new TcpWire(options), Missing + " TCP with TLS 1.3 is used.");
+        return (new TcpWire(options), NoQuicMessage + " TCP with TLS 1.3 is used.");
     }
 
-    private const string Missing =
+    private const string NoQuicMessage =
         "QUIC is not available: libmsquic or TLS 1.3 is missing "
         + "(Linux: install the package libmsquic from packages.microsoft.com; "
         + "macOS: brew install libmsquic; Windows: 11 or Server 2022).";

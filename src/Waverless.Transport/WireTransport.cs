@@ -27,7 +27,7 @@ internal sealed class WireTransport : ITransport
     public WireTransport(TransportOptions options, IWire wire, string reason)
     {
         (_node, _wire, _reason) = (new TransportNode(options), wire, reason);
-        var period = TransportNode.TickEvery;
+        var period = TransportNode.TickInterval;
         _ticks = options.Time.CreateTimer(_ => Tick(), null, period, period);
     }
 

@@ -69,12 +69,12 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
     private LoadedWasmApp? Load(AppVersion version, ModuleSource source)
     {
         var wasm = version.Package.Files[Artifact].Span;
-        if (WasmBinary.Refuse(wasm) is { } refusal)
+        if (WasmBinary.Validate(wasm) is { } refusal)
         {
             throw Invalid(version, refusal, inner: null);
         }
 
-        var cache = Start(version);
+        var cache = EnsureEngine(version);
         var engine = WasmEngine.Acquire(_options);
         CompiledModule? module = null;
         try
@@ -131,11 +131,11 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
         }
     }
 
-    private ModuleCache Start(AppVersion version)
+    private ModuleCache EnsureEngine(AppVersion version)
     {
         try
         {
-            return Start();
+            return EnsureEngine();
         }
         catch (DllNotFoundException e)
         {
@@ -152,7 +152,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
 
     private delegate CompiledModule? ModuleSource(ModuleCache cache, ReadOnlySpan<byte> wasm);
 
-    private ModuleCache Start()
+    private ModuleCache EnsureEngine()
     {
         lock (_gate)
         {

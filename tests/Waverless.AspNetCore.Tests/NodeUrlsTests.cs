@@ -42,5 +42,5 @@ public sealed class NodeUrlsTests
     [InlineData("http://127.0.0.1:5000", "http://127.0.0.1:5000")]
     [InlineData("http://shop.example:5000/", "http://shop.example:5000")]
     public void The_log_names_an_address_that_a_browser_can_open(string bound, string shown) =>
-        Assert.Equal(shown, NodeGreeting.Reachable(bound));
+        Assert.Equal(shown, NodeStartupLog.ToBrowserUrl(bound));
 }

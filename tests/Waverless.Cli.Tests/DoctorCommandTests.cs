@@ -65,7 +65,7 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("""{"text":"-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----"}""")]
     public void What_looks_like_a_secret_is_removed(string json)
     {
-        var clean = new SecretRedactor(null).Clean(json);
+        var clean = new SecretRedactor(null).Redact(json);
         Assert.DoesNotContain("hunter2", clean, StringComparison.Ordinal);
         JsonDocument.Parse(clean).Dispose();
     }
@@ -74,5 +74,5 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     [InlineData("""{"token":true,"secret":17}""")]
     [InlineData("""{"text":"The token has expired."}""")]
     public void Everything_else_stays(string json) =>
-        Assert.Equal(json, new SecretRedactor(null).Clean(json));
+        Assert.Equal(json, new SecretRedactor(null).Redact(json));
 }

@@ -46,7 +46,7 @@ internal static class Album
         );
         var doomed = await engine.ScanAsync(
             new PartitionId("album", 0),
-            BlobKeys.AllDoomed(),
+            BlobKeys.DeletionMarks(),
             ReadOptions.System,
             default
         );

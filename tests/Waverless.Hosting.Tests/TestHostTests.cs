@@ -52,7 +52,7 @@ public sealed class TestHostTests
         );
 
         Assert.Equal("hello tea", await node.CallAsync("hello/greet", "tea"));
-        Assert.NotNull(node.Services.GetRequiredService<Views.NodeFacts>().Disk);
+        Assert.NotNull(node.Services.GetRequiredService<Views.NodeDetails>().Disk);
 
         var processes = node.Services.GetRequiredService<NodeFolders>().Processes;
         Assert.False(Directory.Exists(Path.GetDirectoryName(processes)));

@@ -51,7 +51,7 @@ public sealed class CheckpointedSourceTests : IDisposable
         );
         var first = checkpointer.Written = await source.StartAsync(ct);
 
-        var second = await source.LearnAsync(first, ct);
+        var second = await source.OptimizeAsync(first, ct);
 
         Assert.NotEqual(first.Connection.Hello.Pid, second.Connection.Hello.Pid);
         await second.StopAsync(TimeSpan.Zero);
@@ -64,13 +64,13 @@ public sealed class CheckpointedSourceTests : IDisposable
     {
         public ProcessInstance? Written { get; set; }
 
-        public string Use => "";
+        public string CompatibilityKey => "";
 
         public bool EndsProcess => true;
 
         public Task<string?> ProbeAsync() => Task.FromResult<string?>(null);
 
-        public StartPlan Starting(StartPlan plan, string folder) => plan;
+        public StartPlan GetStartPlan(StartPlan plan, string folder) => plan;
 
         public async Task SaveAsync(
             int process,
@@ -84,7 +84,7 @@ public sealed class CheckpointedSourceTests : IDisposable
             throw new IOException("No space left on device.");
         }
 
-        public StartPlan Restoring(StartPlan plan, string folder) => plan;
+        public StartPlan GetRestorePlan(StartPlan plan, string folder) => plan;
 
         public string? RestoreError(string folder) => null;
     }

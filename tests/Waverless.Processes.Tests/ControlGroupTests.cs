@@ -26,7 +26,7 @@ public sealed class ControlGroupTests
         }
 
         Assert.InRange(lines.Count(line => int.TryParse(line, out _)), 1, Bound);
-        Assert.Contains("'TasksMax'", process.LastWords, StringComparison.Ordinal);
+        Assert.Contains("'TasksMax'", process.ExitDetails, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class ControlGroupTests
             Assert.NotEqual(0, await process.Exited);
         }
 
-        Assert.Contains("'limits: memory'", process.LastWords, StringComparison.Ordinal);
+        Assert.Contains("'limits: memory'", process.ExitDetails, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class ControlGroupTests
     private static ControlGroupParent Groups(string bounded)
     {
         var groups = ControlGroupParent.Open(ControlGroupLocator.OfThisProcess());
-        Assert.SkipUnless(groups.Bounded.Contains(bounded), groups.Summary);
+        Assert.SkipUnless(groups.LimitedResources.Contains(bounded), groups.Summary);
         return groups;
     }
 }

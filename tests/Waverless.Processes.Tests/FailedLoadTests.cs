@@ -18,7 +18,7 @@ public sealed class FailedLoadTests : IDisposable
     {
         // "data" cannot be both a file and a folder, so the second file fails in any order.
         var package = Package(new("data", "1"u8.ToArray()), new("data/more", "2"u8.ToArray()));
-        Assert.ThrowsAny<SystemException>(() => new AppFolder(Apps).Provide(package));
+        Assert.ThrowsAny<SystemException>(() => new AppFolder(Apps).Acquire(package));
         Assert.Empty(Directory.EnumerateFileSystemEntries(Path.Combine(Apps, "tested")));
     }
 
@@ -58,13 +58,13 @@ public sealed class FailedLoadTests : IDisposable
     [Fact]
     public void Not_what_a_node_had_unpacked_that_was_killed_and_comes_back_to_another_version()
     {
-        new AppFolder(Apps).Provide(Package());
+        new AppFolder(Apps).Acquire(Package());
         var starts = Directory.CreateDirectory(Path.Combine(Apps, "tested", "starts-1")).FullName;
         var next = new AppFolder(Apps);
-        var first = next.Provide(
+        var first = next.Acquire(
             Package(new KeyValuePair<string, ReadOnlyMemory<byte>>("v2", default))
         );
-        var second = next.Provide(
+        var second = next.Acquire(
             Package(new KeyValuePair<string, ReadOnlyMemory<byte>>("v3", default))
         );
         Assert.Equivalent(

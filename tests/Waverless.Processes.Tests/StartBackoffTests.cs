@@ -11,16 +11,16 @@ public sealed class StartBackoffTests
     public void Pauses_double_up_to_half_a_minute()
     {
         var backoff = new StartBackoff(_time);
-        Assert.Equal(TimeSpan.Zero, backoff.Left);
+        Assert.Equal(TimeSpan.Zero, backoff.Remaining);
         double[] expected = [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 12.8, 25.6, 30, 30, 30];
         foreach (var seconds in expected)
         {
             backoff.Fail("it ended");
-            Assert.Equal(seconds, backoff.Left.TotalSeconds, 6);
+            Assert.Equal(seconds, backoff.Remaining.TotalSeconds, 6);
         }
 
         _time.Advance(TimeSpan.FromSeconds(30));
-        Assert.Equal(TimeSpan.Zero, backoff.Left);
+        Assert.Equal(TimeSpan.Zero, backoff.Remaining);
     }
 
     [Fact]
@@ -30,10 +30,10 @@ public sealed class StartBackoffTests
         for (var kills = 0; kills < 20; kills++)
         {
             backoff.End("it was killed", wasSound: true);
-            Assert.Equal(0.1, backoff.Left.TotalSeconds, 6);
+            Assert.Equal(0.1, backoff.Remaining.TotalSeconds, 6);
         }
 
         backoff.End("it was killed", wasSound: false);
-        Assert.Equal(0.2, backoff.Left.TotalSeconds, 6);
+        Assert.Equal(0.2, backoff.Remaining.TotalSeconds, 6);
     }
 }

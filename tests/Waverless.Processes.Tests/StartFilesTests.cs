@@ -38,7 +38,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     [Fact]
     public async Task What_is_offered_is_had_by_those_who_can_use_it_and_by_nobody_else()
     {
-        await _starts!.OfferAsync("shop", "v1", Write("offered", "classes"), Ct);
+        await _starts!.UploadAsync("shop", "v1", Write("offered", "classes"), Ct);
         var fetched = At("fetched");
         Assert.False(await _starts.TryFetchAsync("shop", "v2", fetched, Ct));
         Assert.False(await _starts.TryFetchAsync("other", "v1", fetched, Ct));
@@ -56,7 +56,7 @@ public sealed class StartFilesTests : IAsyncLifetime
         }
 
         Assert.False(await _starts!.TryFetchAsync("shop", "v1", At("fetched"), Ct));
-        await _starts.OfferAsync("shop", "v1", Write("offered", "classes"), Ct);
+        await _starts.UploadAsync("shop", "v1", Write("offered", "classes"), Ct);
         Assert.True(await _starts.TryFetchAsync("shop", "v1", At("fetched"), Ct));
     }
 
@@ -65,7 +65,7 @@ public sealed class StartFilesTests : IAsyncLifetime
     {
         for (var version = 0; version <= SharedStartFiles.PerAppMax; version++)
         {
-            await _starts!.OfferAsync("shop", $"v{version}", Write("file", $"{version}"), Ct);
+            await _starts!.UploadAsync("shop", $"v{version}", Write("file", $"{version}"), Ct);
         }
 
         Assert.False(await _starts!.TryFetchAsync("shop", "v0", At("fetched"), Ct));
@@ -83,7 +83,7 @@ public sealed class StartFilesTests : IAsyncLifetime
             file.SetLength(SharedStartFiles.BytesMax + 1);
         }
 
-        await _starts!.OfferAsync("shop", "v1", large, Ct);
+        await _starts!.UploadAsync("shop", "v1", large, Ct);
         Assert.False(await _starts.TryFetchAsync("shop", "v1", At("fetched"), Ct));
     }
 
@@ -94,16 +94,16 @@ public sealed class StartFilesTests : IAsyncLifetime
         var options = new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = "-Xmx1g" };
         string[] names =
         [
-            StartKey.Everywhere("v1", plan),
-            StartKey.Everywhere("v2", plan),
-            StartKey.Everywhere("v1", plan with { Program = "/bin/true" }),
-            StartKey.Everywhere("v1", plan with { Variables = options }),
+            StartKey.ForCluster("v1", plan),
+            StartKey.ForCluster("v2", plan),
+            StartKey.ForCluster("v1", plan with { Program = "/bin/true" }),
+            StartKey.ForCluster("v1", plan with { Variables = options }),
         ];
         Assert.Equal(names.Length, names.Distinct().Count());
         var elsewhere = new Dictionary<string, string> { ["HOME"] = "/home/other" };
         Assert.Equal(
             names[0],
-            StartKey.Everywhere("v1", plan with { Folder = "/other", Variables = elsewhere })
+            StartKey.ForCluster("v1", plan with { Folder = "/other", Variables = elsewhere })
         );
     }
 

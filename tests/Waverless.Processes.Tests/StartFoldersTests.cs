@@ -61,17 +61,17 @@ public sealed class StartFoldersTests : IDisposable
     public void A_seal_tells_what_is_missing_changed_or_for_something_else()
     {
         File.WriteAllText(Path.Combine(_root, "pages"), "all of it");
-        Assert.False(Seal.Holds(_root, "tool 1", isThorough: false));
+        Assert.False(Seal.IsValid(_root, "tool 1", isThorough: false));
         Seal.Write(_root, "tool 1");
-        Assert.True(Seal.Holds(_root, "tool 1", isThorough: true));
-        Assert.False(Seal.Holds(_root, "tool 2", isThorough: false));
+        Assert.True(Seal.IsValid(_root, "tool 1", isThorough: true));
+        Assert.False(Seal.IsValid(_root, "tool 2", isThorough: false));
         File.WriteAllText(Path.Combine(_root, "pages"), "ALL of it");
-        Assert.True(Seal.Holds(_root, "tool 1", isThorough: false));
-        Assert.False(Seal.Holds(_root, "tool 1", isThorough: true));
+        Assert.True(Seal.IsValid(_root, "tool 1", isThorough: false));
+        Assert.False(Seal.IsValid(_root, "tool 1", isThorough: true));
         File.WriteAllText(Path.Combine(_root, "pages"), "all");
-        Assert.False(Seal.Holds(_root, "tool 1", isThorough: false));
+        Assert.False(Seal.IsValid(_root, "tool 1", isThorough: false));
         File.Delete(Path.Combine(_root, "pages"));
-        Assert.False(Seal.Holds(_root, "tool 1", isThorough: false));
+        Assert.False(Seal.IsValid(_root, "tool 1", isThorough: false));
     }
 
     /// <summary>Opens the folders like a node at its start.</summary>

@@ -203,7 +203,11 @@ public sealed class ClusterTests
             var again = await Assert.ThrowsAsync<StorageException>(() =>
                 WaverlessPostgres.AttachAsync(before, database, Ct)
             );
-            Assert.Contains("already contains a cluster's data", again.Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "already contains a cluster's data",
+                again.Message,
+                StringComparison.Ordinal
+            );
             await WaverlessPostgres.DetachAsync(database, after, Ct);
             await using var back = await PostgresHost.StartSingleAsync(after);
             for (var i = 0; i < Apps; i++)

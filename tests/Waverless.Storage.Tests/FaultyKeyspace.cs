@@ -50,7 +50,7 @@ internal sealed class FaultyKeyspace(IKeyspace inner) : IKeyspace
 
     public Task Closed => inner.Closed;
 
-    public KeyspaceSizes Sizes() => inner.Sizes();
+    public KeyspaceSizes GetSizes() => inner.GetSizes();
 
     public void Dispose() => inner.Dispose();
 

@@ -38,7 +38,7 @@ public sealed class ReusedNumberTests : IAsyncDisposable
         await using (var engine = await OpenAsync())
         {
             // A node of a cluster stores its placement map before it deletes a partition.
-            ((IPartitionTransfer)engine).Remember("map"u8);
+            ((IPartitionTransfer)engine).SaveNodeState("map"u8);
             ((IPartitionTransfer)engine).Delete(Deleted);
             ((IPartitionTransfer)engine).Delete(new("third", 0));
         }

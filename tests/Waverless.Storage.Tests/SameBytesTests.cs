@@ -77,7 +77,7 @@ public sealed class SameBytesTests : IAsyncDisposable
                     foreach (var commit in commits)
                     {
                         partition.CommitOne(commit);
-                        partition.Forget();
+                        partition.DiscardState();
                     }
 
                     Assert.Equal(Dump(kept), Dump(forgetful));
@@ -99,7 +99,7 @@ public sealed class SameBytesTests : IAsyncDisposable
             Limits = new StorageLimits { ChangeLogCommitsMax = 8 },
             Listener = new RecordingListener(),
             Time = TimeProvider.System,
-            Life = new StoreIdentity(1, Guid.Empty, IsNew: true),
+            Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
             Sync = false,
             Background = static work => work(),
         };

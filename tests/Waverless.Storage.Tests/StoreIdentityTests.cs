@@ -140,7 +140,7 @@ public sealed class StoreIdentityTests
     private static async Task<IStorageEngine> OpenAsync(StoragePlace place)
     {
         var engine = await place.OpenAsync(new RecordingListener(), new StorageContractLimits());
-        ((IStoreIdentity)engine).BeginRevisionsByTime();
+        ((IStoreIdentity)engine).UseTimeBasedRevisions();
         return engine;
     }
 

@@ -8,21 +8,21 @@ public sealed class IdleClockTests
     [Fact]
     public void It_lasts_as_many_ticks_as_brought_nothing()
     {
-        Assert.Equal(TransportNode.TickEvery, _idle.Tick());
-        Assert.Equal(TransportNode.TickEvery * 2, _idle.Tick());
+        Assert.Equal(TransportNode.TickInterval, _idle.Tick());
+        Assert.Equal(TransportNode.TickInterval * 2, _idle.Tick());
 
-        _idle.End();
+        _idle.Reset();
 
         Assert.Equal(TimeSpan.Zero, _idle.Tick());
-        Assert.Equal(TransportNode.TickEvery, _idle.Tick());
+        Assert.Equal(TransportNode.TickInterval, _idle.Tick());
     }
 
     [Fact]
     public async Task A_node_that_stood_still_has_not_listened()
     {
         _idle.Tick();
-        await Task.Delay(TransportNode.TickEvery * 8);
+        await Task.Delay(TransportNode.TickInterval * 8);
 
-        Assert.Equal(TransportNode.TickEvery * 2, _idle.Tick());
+        Assert.Equal(TransportNode.TickInterval * 2, _idle.Tick());
     }
 }

@@ -151,7 +151,7 @@ public sealed class LimitTests
         await using var app = await WasmApp.LoadAsync(wasm, [WasmApp.Function("fine")], time: time);
         var call = app.Call("fine", timeout: TimeSpan.FromSeconds(1));
         time.Advance(TimeSpan.FromSeconds(1));
-        call.Began = time.GetTimestamp();
+        call.StartTimestamp = time.GetTimestamp();
         var result = await app.Loaded.InvokeAsync(call, new TestHost(), default);
         Assert.Equal(InvocationStatus.TimedOut, result.Status);
     }

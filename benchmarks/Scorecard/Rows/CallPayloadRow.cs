@@ -38,7 +38,7 @@ internal sealed class CallPayloadRow : IRow
         await using var one = await StartAsync(authority, 1, requests);
         await using var two = await StartAsync(authority, 2, requests);
         await using var three = await StartAsync(authority, 3, new Copying(requests));
-        var peers = new PeerClient(one, new PeerBook([two.Local, three.Local]), new NodeId(1));
+        var peers = new PeerClient(one, new PeerDirectory([two.Local, three.Local]), new NodeId(1));
         var errors = 0L;
 
         var rounds = await Comparison.RunAsync(Rounds, BesideAsync, WithinAsync);
@@ -83,7 +83,7 @@ internal sealed class CallPayloadRow : IRow
             var began = Stopwatch.GetTimestamp();
             for (var i = 0; i < RoundCalls; i++)
             {
-                var answer = await peers.AskAsync(
+                var answer = await peers.RequestAsync(
                     to,
                     ClusterMessages.Call,
                     call,

@@ -17,21 +17,21 @@ namespace Waverless.AspNetCore.Dashboard;
 internal static class DashboardRoutes
 {
     public const string Path = "/_waverless";
-    private static readonly string[] Reading = [HttpMethods.Get, HttpMethods.Head];
+    private static readonly string[] ReadMethods = [HttpMethods.Get, HttpMethods.Head];
 
     public static void Map(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {
         var rules = new PageRules(options);
-        routes.MapMethods(Path, Reading, rules.Protect(AnswerPageAsync));
-        routes.MapMethods(Path + "/assets/{file}", Reading, rules.Protect(AnswerAssetAsync));
+        routes.MapMethods(Path, ReadMethods, rules.Protect(ServePageAsync));
+        routes.MapMethods(Path + "/assets/{file}", ReadMethods, rules.Protect(ServeAssetAsync));
     }
 
-    private static Task AnswerPageAsync(HttpContext context)
+    private static Task ServePageAsync(HttpContext context)
     {
         if (context.Request.Path.Value!.EndsWith('/'))
         {
             context.Response.Headers.CacheControl = "no-cache";
-            return AnswerAsync(context, DashboardAssets.Find(DashboardAssets.Page)!);
+            return ServeAsync(context, DashboardAssets.Find(DashboardAssets.Page)!);
         }
 
         // The page refers to its files and to the API by relative URLs. The redirect is relative
@@ -40,7 +40,7 @@ internal static class DashboardRoutes
         return Task.CompletedTask;
     }
 
-    private static Task AnswerAssetAsync(HttpContext context)
+    private static Task ServeAssetAsync(HttpContext context)
     {
         var file = (string)context.Request.RouteValues["file"]!;
         if (DashboardAssets.Find(file) is not { } asset)
@@ -54,10 +54,10 @@ internal static class DashboardRoutes
 
         // The file name contains a hash of the content, so the file never changes.
         context.Response.Headers.CacheControl = "public, max-age=31536000, immutable";
-        return AnswerAsync(context, asset);
+        return ServeAsync(context, asset);
     }
 
-    private static async Task AnswerAsync(HttpContext context, DashboardAsset asset)
+    private static async Task ServeAsync(HttpContext context, DashboardAsset asset)
     {
         var (request, response) = (context.Request, context.Response);
         response.GetTypedHeaders().ETag = asset.Tag;
@@ -71,7 +71,7 @@ internal static class DashboardRoutes
         }
 
         response.ContentType = asset.ContentType;
-        if (TakesGzip(request))
+        if (AcceptsGzip(request))
         {
             response.Headers.ContentEncoding = "gzip";
             response.ContentLength = asset.Compressed.Length;
@@ -86,7 +86,7 @@ internal static class DashboardRoutes
         await plain.CopyToAsync(response.Body, context.RequestAborted);
     }
 
-    private static bool TakesGzip(HttpRequest request) =>
+    private static bool AcceptsGzip(HttpRequest request) =>
         request
             .GetTypedHeaders()
             .AcceptEncoding.Any(item => item.Value.Value is "gzip" or "*" && item.Quality is not 0);
@@ -127,11 +127,11 @@ internal sealed class PageRules(WaverlessHttpOptions options)
 
     public RequestDelegate Protect(RequestDelegate page) =>
         context =>
-            Refuse(context) is { } problem
+            FindProblem(context) is { } problem
                 ? ProblemWriter.WriteAsync(context, problem)
                 : page(context);
 
-    private Problem? Refuse(HttpContext context) =>
+    private Problem? FindProblem(HttpContext context) =>
         _hasKeys || (LoopbackRules.IsLocal(context.Request) && !_keyOnLoopback)
             ? null
             : LoopbackRules.NoKey(context.Request, "The dashboard", _keyOnLoopback);
@@ -155,12 +155,12 @@ internal static class DashboardAssets
             .Where(resource => resource.StartsWith(Prefix, StringComparison.Ordinal))
             .ToFrozenDictionary(
                 resource => resource[Prefix.Length..],
-                resource => new DashboardAsset(resource, Bytes(assembly, resource)),
+                resource => new DashboardAsset(resource, ReadBytes(assembly, resource)),
                 StringComparer.Ordinal
             );
     }
 
-    private static byte[] Bytes(Assembly assembly, string resource)
+    private static byte[] ReadBytes(Assembly assembly, string resource)
     {
         using var stream = assembly.GetManifestResourceStream(resource)!;
         var bytes = new byte[stream.Length];

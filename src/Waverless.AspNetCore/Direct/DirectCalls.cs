@@ -17,15 +17,15 @@ namespace Waverless.AspNetCore.Direct;
 internal sealed class DirectCalls(NodeAccess node, TimeSpan silenceMax)
 {
     private readonly Lazy<IHttpForwarder> _forwarder = new(Forwarders.Create);
-    private readonly ForwarderRequestConfig _usual = Config(silenceMax);
+    private readonly ForwarderRequestConfig _defaultConfig = CreateConfig(silenceMax);
 
-    public async Task AnswerAsync(HttpContext context, DeployedFunction function, string? partition)
+    public async Task HandleAsync(HttpContext context, DeployedFunction function, string? partition)
     {
         RequestBody.SetServerLimit(context, function.Manifest.Limits.Body);
 
         // The function's timeout determines how long the app may take to begin its response.
         var timeout = function.Manifest.Limits.Timeout;
-        var config = timeout <= silenceMax ? _usual : Config(timeout);
+        var config = timeout <= silenceMax ? _defaultConfig : CreateConfig(timeout);
         var call = new InvocationRequest(function.Address)
         {
             Target = function,
@@ -44,11 +44,11 @@ internal sealed class DirectCalls(NodeAccess node, TimeSpan silenceMax)
         if (!result.IsCompleted && !context.Response.HasStarted)
         {
             context.Response.Clear();
-            await FunctionAnswer.WriteAsync(context, result);
+            await FunctionResponder.WriteAsync(context, result);
         }
     }
 
-    private static ForwarderRequestConfig Config(TimeSpan silence) =>
+    private static ForwarderRequestConfig CreateConfig(TimeSpan silence) =>
         new() { Version = HttpVersion.Version11, ActivityTimeout = silence };
 }
 

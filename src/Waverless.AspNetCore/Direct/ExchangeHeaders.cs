@@ -18,10 +18,10 @@ internal static class ExchangeHeaders
     // Waverless-Call.
     private const string CallLookalike = "Waverless_Call";
 
-    private const string For = "X-Forwarded-For";
-    private const string Proto = "X-Forwarded-Proto";
-    private const string Parent = "traceparent";
-    private const string State = "tracestate";
+    private const string ForwardedFor = "X-Forwarded-For";
+    private const string ForwardedProto = "X-Forwarded-Proto";
+    private const string TraceParent = "traceparent";
+    private const string TraceState = "tracestate";
 
     /// <summary>
     /// Sets headers for the invocation id, the caller's IP address, the URL scheme and the current
@@ -31,12 +31,12 @@ internal static class ExchangeHeaders
     {
         headers.Remove(CallLookalike);
         Replace(headers, Call, call);
-        Replace(headers, For, context.Connection.RemoteIpAddress?.ToString());
-        Replace(headers, Proto, context.Request.Scheme);
+        Replace(headers, ForwardedFor, context.Connection.RemoteIpAddress?.ToString());
+        Replace(headers, ForwardedProto, context.Request.Scheme);
         if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity)
         {
-            Replace(headers, Parent, activity.Id);
-            Replace(headers, State, activity.TraceStateString);
+            Replace(headers, TraceParent, activity.Id);
+            Replace(headers, TraceState, activity.TraceStateString);
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class ForwardedExchange(
     private const string Server = "http://app";
 
     private string _call = "";
-    private Action? _answering;
+    private Action? _onResponse;
 
     public async ValueTask<InvocationResult> ForwardAsync(
         AppServer server,
@@ -27,7 +27,7 @@ internal sealed class ForwardedExchange(
     )
     {
         _call = call.ToString(CultureInfo.InvariantCulture);
-        _answering = answering;
+        _onResponse = answering;
         var error = await forwarder.SendAsync(context, Server, server.Client, config, this, ct);
         if (error == ForwarderError.None)
         {
@@ -55,7 +55,7 @@ internal sealed class ForwardedExchange(
             destinationPrefix,
             cancellationToken
         );
-        proxyRequest.RequestUri = RequestTarget.At(Server, httpContext);
+        proxyRequest.RequestUri = RequestTarget.Build(Server, httpContext);
         ExchangeHeaders.Set(proxyRequest.Headers, httpContext, _call);
     }
 
@@ -67,7 +67,7 @@ internal sealed class ForwardedExchange(
     {
         if (proxyResponse is not null)
         {
-            _answering?.Invoke();
+            _onResponse?.Invoke();
         }
 
         var hasBody = await base.TransformResponseAsync(
@@ -75,7 +75,7 @@ internal sealed class ForwardedExchange(
             proxyResponse,
             cancellationToken
         );
-        FunctionAnswer.AddHeaders(httpContext);
+        FunctionResponder.AddHeaders(httpContext);
         if (proxyResponse?.Content.Headers.ContentType?.MediaType == MediaType.Events)
         {
             // Send the headers now. Otherwise, the caller would not receive them until the first

@@ -14,14 +14,14 @@ internal static class RequestTarget
         DangerousDisablePathAndQueryCanonicalization = true,
     };
 
-    public static Uri At(string server, HttpContext context)
+    public static Uri Build(string server, HttpContext context)
     {
         var request = context.Request;
         var written = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
         var end = written.IndexOf('?', StringComparison.Ordinal);
         var path = end < 0 ? written : written[..end];
         var target = path + request.QueryString.Value;
-        return IsSound(target) && Means(path, request.Path.Value ?? "")
+        return IsValid(target) && MatchesPath(path, request.Path.Value ?? "")
             ? new Uri(server + target, _asWritten)
             : new Uri(server + request.Path.ToUriComponent() + request.QueryString.Value);
     }
@@ -29,7 +29,7 @@ internal static class RequestTarget
     /// <summary>
     /// Returns whether the target contains only characters that are allowed in a request line.
     /// </summary>
-    private static bool IsSound(string target) =>
+    private static bool IsValid(string target) =>
         !target.AsSpan().ContainsAnyExceptInRange('!', '~')
         && !target.Contains('#', StringComparison.Ordinal);
 
@@ -38,7 +38,7 @@ internal static class RequestTarget
     /// of dot segments cause a mismatch. The routed path can still contain <c>%2F</c>, which
     /// servers do not decode.
     /// </summary>
-    private static bool Means(string written, string path)
+    private static bool MatchesPath(string written, string path)
     {
         if (written == path)
         {

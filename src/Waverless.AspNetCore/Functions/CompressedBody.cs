@@ -7,13 +7,13 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Decompresses request bodies, so that functions receive the plain content.</summary>
 internal static class CompressedBody
 {
-    private const string Known = "gzip, br, deflate";
+    private const string KnownEncodings = "gzip, br, deflate";
 
     /// <summary>
     /// Rejects a request with an unknown content encoding. Returns null if the encoding is
     /// supported or absent.
     /// </summary>
-    public static Task? RefuseUnknown(HttpContext context)
+    public static Task? RejectUnknown(HttpContext context)
     {
         var encoding = EncodingOf(context.Request);
         if (encoding is null || DecompressedStream.Open(Stream.Null, encoding) is not null)
@@ -21,11 +21,11 @@ internal static class CompressedBody
             return null;
         }
 
-        context.Response.Headers.AcceptEncoding = Known;
-        return FunctionAnswer.RefuseAsync(
+        context.Response.Headers.AcceptEncoding = KnownEncodings;
+        return FunctionResponder.RejectAsync(
             context,
             StatusTable.EncodingUnknown,
-            $"The Content-Encoding is '{encoding}'; expected one of: {Known}."
+            $"The Content-Encoding is '{encoding}'; expected one of: {KnownEncodings}."
         );
     }
 

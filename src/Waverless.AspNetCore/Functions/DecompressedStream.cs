@@ -14,17 +14,17 @@ namespace Waverless.AspNetCore.Functions;
 internal sealed class DecompressedStream : ReadStream
 {
     private static readonly byte[] _probe = "end of the body"u8.ToArray();
-    private static readonly byte[] _probeMember = Pack(_probe);
+    private static readonly byte[] _probeMember = Compress(_probe);
 
-    private readonly PackedStream _packed;
-    private readonly Stream _unpacked;
+    private readonly CompressedStream _compressed;
+    private readonly Stream _decompressed;
     private readonly string _encoding;
     private bool _hasEnded;
 
-    private DecompressedStream(PackedStream packed, Stream unpacked, string encoding)
+    private DecompressedStream(CompressedStream packed, Stream unpacked, string encoding)
     {
-        _packed = packed;
-        _unpacked = unpacked;
+        _compressed = packed;
+        _decompressed = unpacked;
         _encoding = encoding;
     }
 
@@ -33,7 +33,7 @@ internal sealed class DecompressedStream : ReadStream
     /// <param name="encoding">Value of the Content-Encoding header.</param>
     public static DecompressedStream? Open(Stream body, string encoding)
     {
-        var packed = new PackedStream(body);
+        var packed = new CompressedStream(body);
         Stream? unpacked = encoding.ToLowerInvariant() switch
         {
             "gzip" or "x-gzip" => new GZipStream(packed, CompressionMode.Decompress),
@@ -60,7 +60,7 @@ internal sealed class DecompressedStream : ReadStream
 
         try
         {
-            var count = await _unpacked.ReadAsync(buffer, cancellationToken);
+            var count = await _decompressed.ReadAsync(buffer, cancellationToken);
             if (count > 0 || buffer.IsEmpty)
             {
                 return count;
@@ -85,7 +85,7 @@ internal sealed class DecompressedStream : ReadStream
     {
         if (disposing)
         {
-            _unpacked.Dispose();
+            _decompressed.Dispose();
         }
 
         base.Dispose(disposing);
@@ -93,18 +93,18 @@ internal sealed class DecompressedStream : ReadStream
 
     private async ValueTask<bool> IsCompleteAsync(CancellationToken ct)
     {
-        if (_unpacked is not GZipStream || !_packed.HasEnded)
+        if (_decompressed is not GZipStream || !_compressed.HasEnded)
         {
-            return !_packed.HasEnded;
+            return !_compressed.HasEnded;
         }
 
-        _packed.Append(_probeMember);
+        _compressed.Append(_probeMember);
         var read = new byte[_probe.Length];
-        var count = await _unpacked.ReadAtLeastAsync(read, read.Length, false, ct);
+        var count = await _decompressed.ReadAtLeastAsync(read, read.Length, false, ct);
         return count == read.Length && read.AsSpan().SequenceEqual(_probe);
     }
 
-    private static byte[] Pack(byte[] content)
+    private static byte[] Compress(byte[] content)
     {
         var member = new MemoryStream();
         using (var packer = new GZipStream(member, CompressionMode.Compress))
@@ -120,7 +120,7 @@ internal sealed class DecompressedStream : ReadStream
 /// Passes a compressed body to its decompressor. Records whether the decompressor reached the end
 /// of the body, and can append bytes after the end.
 /// </summary>
-internal sealed class PackedStream(Stream body) : ReadStream
+internal sealed class CompressedStream(Stream body) : ReadStream
 {
     private ReadOnlyMemory<byte> _appended;
 

@@ -37,13 +37,13 @@ internal sealed class FunctionEndpoint(
         {
             if (OwnRoutes.FindOthers(own, request) is { Count: > 0 } others)
             {
-                return FunctionMethods.RefuseAsync(context, others);
+                return FunctionMethods.RejectAsync(context, others);
             }
 
-            return FunctionAnswer.RefuseAsync(
+            return FunctionResponder.RejectAsync(
                 context,
                 StatusTable.NotFound,
-                Missing(catalog, app, name)
+                DescribeMissing(catalog, app, name)
             );
         }
 
@@ -52,19 +52,19 @@ internal sealed class FunctionEndpoint(
             ?? FunctionMethods.FindWebSocket(function, context);
         if (trigger is null || restricted.Contains(function.Address))
         {
-            return FunctionMethods.RefuseAsync(context, function);
+            return FunctionMethods.RejectAsync(context, function);
         }
 
         if (function.IsDirect)
         {
             if (trigger.Call == CallKind.Direct)
             {
-                return AnswerAsync(context, function);
+                return ForwardAsync(context, function);
             }
 
             if (HasOtherPath(function, values))
             {
-                return FunctionAnswer.RefuseAsync(
+                return FunctionResponder.RejectAsync(
                     context,
                     StatusTable.NotFound,
                     $"'{function.Address}' has no subpaths for {request.Method}; expected "
@@ -82,20 +82,20 @@ internal sealed class FunctionEndpoint(
         var (app, name) = (route.Function.App, route.Function.Function);
         return Find(node.Catalog, app, name) is { } function
             ? CallAsync(context, function, route.Trigger)
-            : FunctionAnswer.RefuseAsync(
+            : FunctionResponder.RejectAsync(
                 context,
                 StatusTable.NotFound,
-                Missing(node.Catalog, app, name)
+                DescribeMissing(node.Catalog, app, name)
             );
     }
 
     /// <summary>
     /// Forwards the request to the app's own server. The app handles the query and all headers.
     /// </summary>
-    private Task AnswerAsync(HttpContext context, DeployedFunction function) =>
-        PartitionValue.RefuseMissing(context, function, out var partition)
-        ?? RequestBody.RefuseLong(context, function)
-        ?? direct.AnswerAsync(context, function, partition);
+    private Task ForwardAsync(HttpContext context, DeployedFunction function) =>
+        PartitionValue.RejectMissing(context, function, out var partition)
+        ?? RequestBody.RejectTooLarge(context, function)
+        ?? direct.HandleAsync(context, function, partition);
 
     private static bool HasOtherPath(DeployedFunction function, RouteValueDictionary values) =>
         values[FunctionRoutes.Rest] is string { Length: > 0 }
@@ -107,7 +107,7 @@ internal sealed class FunctionEndpoint(
         var query = RequestQuery.Parse(request.QueryString);
         if (!RequestPreferences.TryRead(request, out var wishes))
         {
-            return FunctionAnswer.RefuseAsync(
+            return FunctionResponder.RejectAsync(
                 context,
                 StatusTable.BadRequest,
                 $"The header '{RequestPreferences.KeyHeader}' occurs more than once; expected one."
@@ -116,21 +116,21 @@ internal sealed class FunctionEndpoint(
 
         if (wishes.RespondAsync && query.WaitForCascade)
         {
-            return FunctionAnswer.RefuseAsync(
+            return FunctionResponder.RejectAsync(
                 context,
                 StatusTable.BadRequest,
                 $"'{RequestPreferences.Async}' and 'wait=cascade' cannot be combined."
             );
         }
 
-        if (PartitionValue.RefuseMissing(context, function, out var partition) is { } refusal)
+        if (PartitionValue.RejectMissing(context, function, out var partition) is { } refusal)
         {
             return refusal;
         }
 
         if (trigger.IsCgi)
         {
-            context.Features.Set(CgiAnswer.Instance);
+            context.Features.Set(CgiResponse.Instance);
         }
 
         if (trigger.Verb == HttpVerb.Get)
@@ -140,7 +140,10 @@ internal sealed class FunctionEndpoint(
         }
 
         if (
-            (RequestBody.RefuseLong(context, function) ?? CompressedBody.RefuseUnknown(context)) is
+            (
+                RequestBody.RejectTooLarge(context, function)
+                ?? CompressedBody.RejectUnknown(context)
+            ) is
             { } refused
         )
         {
@@ -187,8 +190,8 @@ internal sealed class FunctionEndpoint(
     {
         var read = await RequestBody.ReceiveAsync(context, function, stream, node.DrainOver);
         await (
-            read.Refusal is { } refusal
-                ? FunctionAnswer.WriteAsync(context, refusal)
+            read.Rejection is { } refusal
+                ? FunctionResponder.WriteAsync(context, refusal)
                 : RunAsync(context, function, trigger, read.Payload, query, wishes, partition)
         );
     }
@@ -205,7 +208,7 @@ internal sealed class FunctionEndpoint(
     {
         var isQuick =
             function.Statistics.IsShort && !query.WaitForCascade && wishes.IdempotencyKey is null;
-        var caller = QuickCaller.Rent(context, node.DrainOver);
+        var caller = CallCancellation.Rent(context, node.DrainOver);
         var call = new InvocationRequest(function.Address, payload)
         {
             Target = function,
@@ -229,18 +232,18 @@ internal sealed class FunctionEndpoint(
 
         if (!isQuick)
         {
-            caller.Follow();
+            caller.StartMonitoring();
         }
 
         var running = node.Invoker.InvokeAsync(call, caller.Token);
         if (!running.IsCompletedSuccessfully)
         {
-            caller.Follow();
-            return AnswerLaterAsync(context, running, caller);
+            caller.StartMonitoring();
+            return RespondLaterAsync(context, running, caller);
         }
 
         caller.Return();
-        return FunctionAnswer.WriteAsync(context, running.Result);
+        return FunctionResponder.WriteAsync(context, running.Result);
     }
 
     private static bool ReadsQuery(DeployedFunction function) =>
@@ -276,20 +279,20 @@ internal sealed class FunctionEndpoint(
         var enqueued = await node.Detached.EnqueueAsync(call, context.RequestAborted);
         await (
             enqueued.Failure is { } failure
-                ? FunctionAnswer.WriteAsync(context, failure)
-                : AcceptedAnswer.WriteAsync(context, enqueued.Id, enqueued.Job)
+                ? FunctionResponder.WriteAsync(context, failure)
+                : AcceptedResponse.WriteAsync(context, enqueued.Id, enqueued.Job)
         );
     }
 
-    private static async Task AnswerLaterAsync(
+    private static async Task RespondLaterAsync(
         HttpContext context,
         ValueTask<InvocationResult> running,
-        QuickCaller caller
+        CallCancellation caller
     )
     {
         var result = await running;
         caller.Return();
-        await FunctionAnswer.WriteAsync(context, result);
+        await FunctionResponder.WriteAsync(context, result);
     }
 
     private static async Task ReleaseLaterAsync(Task running, RequestBody body)
@@ -309,11 +312,11 @@ internal sealed class FunctionEndpoint(
         return name is null ? null : deployed.Functions.GetValueOrDefault(name);
     }
 
-    private static string? Missing(CatalogSnapshot catalog, string app, string? name)
+    private static string? DescribeMissing(CatalogSnapshot catalog, string app, string? name)
     {
         if (name is not null || !catalog.Apps.TryGetValue(app, out var deployed))
         {
-            return CallRefusal.NotFound(catalog, new FunctionAddress(app, name ?? "")).Error;
+            return CallRejection.NotFound(catalog, new FunctionAddress(app, name ?? "")).Error;
         }
 
         var some = string.Join(", ", deployed.Functions.Keys.Order().Take(16));

@@ -30,18 +30,18 @@ internal static class FunctionMethods
             ? trigger
             : null;
 
-    public static Task RefuseAsync(HttpContext context, DeployedFunction function)
+    public static Task RejectAsync(HttpContext context, DeployedFunction function)
     {
         var here = function.Manifest.Http.Where(http => http.Route is null).ToList();
         if (here.Count > 0)
         {
-            return RefuseAsync(context, $"'{function.Address}'", here);
+            return RejectAsync(context, $"'{function.Address}'", here);
         }
 
         var own = function.Manifest.Http.Select(http =>
             $"{http.Method} {http.PathOf(function.Address)}"
         );
-        return FunctionAnswer.RefuseAsync(
+        return FunctionResponder.RejectAsync(
             context,
             StatusTable.NotFound,
             function.Manifest.Http.IsEmpty
@@ -56,14 +56,14 @@ internal static class FunctionMethods
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="routes">Routes that match the path of the request.</param>
-    public static Task RefuseAsync(HttpContext context, IReadOnlyCollection<OwnRoute> routes) =>
-        RefuseAsync(
+    public static Task RejectAsync(HttpContext context, IReadOnlyCollection<OwnRoute> routes) =>
+        RejectAsync(
             context,
             $"'{routes.First().Path}'",
             [.. routes.Select(route => route.Trigger)]
         );
 
-    private static Task RefuseAsync(
+    private static Task RejectAsync(
         HttpContext context,
         string target,
         IReadOnlyCollection<HttpTrigger> triggers
@@ -77,7 +77,7 @@ internal static class FunctionMethods
             return Task.CompletedTask;
         }
 
-        return FunctionAnswer.RefuseAsync(
+        return FunctionResponder.RejectAsync(
             context,
             StatusTable.MethodNotAllowed,
             $"{target} does not support the method {context.Request.Method}; "

@@ -14,7 +14,7 @@ internal static class FunctionRoutes
     public const string App = "app";
     public const string Function = "function";
     public const string Rest = "rest";
-    private const string Ours = "Waverless: /{" + App + "}";
+    private const string NamePrefix = "Waverless: /{" + App + "}";
 
     public static void Map(
         IEndpointRouteBuilder routes,
@@ -52,7 +52,7 @@ internal static class FunctionRoutes
         if (options.OwnsRoot)
         {
             routes
-                .Map(RoutePatternFactory.Parse("/{**path}"), NothingAsync)
+                .Map(RoutePatternFactory.Parse("/{**path}"), NotFoundAsync)
                 .WithOrder(int.MaxValue)
                 .WithDisplayName("Waverless: nothing");
         }
@@ -70,7 +70,7 @@ internal static class FunctionRoutes
         }
 
         var name = context.GetEndpoint()?.DisplayName;
-        if (name?.StartsWith(Ours, StringComparison.Ordinal) != true)
+        if (name?.StartsWith(NamePrefix, StringComparison.Ordinal) != true)
         {
             return null;
         }
@@ -94,7 +94,7 @@ internal static class FunctionRoutes
             .WithDisplayName($"Waverless: {pattern}")
             .WithMetadata(details);
 
-    private static Task NothingAsync(HttpContext context) =>
+    private static Task NotFoundAsync(HttpContext context) =>
         ProblemWriter.WriteAsync(
             context,
             StatusTable.NotFound,

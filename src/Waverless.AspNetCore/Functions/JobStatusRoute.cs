@@ -26,11 +26,11 @@ internal sealed class JobStatusRoute(NodeAccess node)
     public void Map(IEndpointRouteBuilder routes, FailureDetails details)
     {
         routes
-            .MapMethods(Path + "{id}", Get, StoreFailures.Answered(ReadAsync))
+            .MapMethods(Path + "{id}", Get, StoreFailures.HandleErrors(ReadAsync))
             .WithDisplayName("Waverless: status of a job")
             .WithMetadata(details);
         routes
-            .MapMethods(Path + "{id}", Delete, StoreFailures.Answered(CancelAsync))
+            .MapMethods(Path + "{id}", Delete, StoreFailures.HandleErrors(CancelAsync))
             .WithDisplayName("Waverless: cancel a job")
             .WithMetadata(details);
     }
@@ -68,16 +68,16 @@ internal sealed class JobStatusRoute(NodeAccess node)
             return job;
         }
 
-        await ViewAnswers.RefuseAsync(context, JobAnswers.Missing(id));
+        await ViewResponses.RejectAsync(context, JobResponses.Missing(id));
         return null;
     }
 
     private static async Task WriteAsync(HttpContext context, Job job)
     {
         var isShown = await FailureDetails.AreShownToAsync(context);
-        var answer = ViewAnswer.Of(json =>
+        var answer = ViewResponse.Of(json =>
             JobStatusJson.WriteMembers(json, job, isShown, withResult: true)
         );
-        await ViewAnswers.WriteAsync(context, answer);
+        await ViewResponses.WriteAsync(context, answer);
     }
 }

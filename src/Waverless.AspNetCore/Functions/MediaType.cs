@@ -35,7 +35,7 @@ internal static class MediaType
         }
 
         return IsJson(body) ? Json
-            : IsPage(body) ? Html
+            : IsHtmlPage(body) ? Html
             : body.StartsWith(PngStart) ? "image/png"
             : body.StartsWith(JpegStart) ? "image/jpeg"
             : body.StartsWith("GIF87a"u8) || body.StartsWith("GIF89a"u8) ? "image/gif"
@@ -86,7 +86,7 @@ internal static class MediaType
     /// because a function can return text that it has received. If this text were sent as HTML, a
     /// browser would run its scripts.
     /// </summary>
-    private static bool IsPage(ReadOnlySpan<byte> body)
+    private static bool IsHtmlPage(ReadOnlySpan<byte> body)
     {
         var start = body.TrimStart(" \t\r\n"u8);
         return Begins(start, "<!doctype html"u8) || Begins(start, "<html"u8);

@@ -112,7 +112,7 @@ internal static class OwnRoutes
         // This endpoint rejects all other HTTP methods. Order 1 gives it a lower priority than the
         // host's own endpoints with the same path, so those can still handle these methods.
         routes
-            .Map(pattern, context => FunctionMethods.RefuseAsync(context, same))
+            .Map(pattern, context => FunctionMethods.RejectAsync(context, same))
             .WithOrder(1)
             .WithDisplayName($"Waverless: {same[0].Path}");
     }

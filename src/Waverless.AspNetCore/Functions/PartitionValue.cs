@@ -28,7 +28,7 @@ internal static class PartitionValue
     /// Rejects a request that lacks the value from which the function's partition is determined.
     /// Returns null if the request contains the value or the function needs none.
     /// </summary>
-    public static Task? RefuseMissing(
+    public static Task? RejectMissing(
         HttpContext context,
         DeployedFunction function,
         out string? value
@@ -37,7 +37,7 @@ internal static class PartitionValue
         value = null;
         return function.Manifest.Home is not { } home || TryRead(home, context.Request, out value)
             ? null
-            : FunctionAnswer.RefuseAsync(
+            : FunctionResponder.RejectAsync(
                 context,
                 StatusTable.BadRequest,
                 $"'{function.Address}' requires {Describe(home)}."

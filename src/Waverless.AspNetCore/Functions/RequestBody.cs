@@ -120,13 +120,13 @@ internal readonly struct RequestBody
         try
         {
             var read = await PayloadReader.ReadAsync(stream, limits.Body, wait.Token);
-            return read with { Refusal = read.Refusal?.Naming(function.Address) };
+            return read with { Rejection = read.Rejection?.WithFunction(function.Address) };
         }
         catch (OperationCanceledException)
         {
             var refusal =
-                aborted.IsCancellationRequested ? CallRefusal.Cancelled(function.Address)
-                : stopping.IsCancellationRequested ? CallRefusal.Stopping(function.Address)
+                aborted.IsCancellationRequested ? CallRejection.Cancelled(function.Address)
+                : stopping.IsCancellationRequested ? CallRejection.Stopping(function.Address)
                 : InvocationResult.Fail(
                     InvocationStatus.TimedOut,
                     $"The body for '{function.Address}' did not arrive before the deadline."
@@ -155,7 +155,7 @@ internal readonly struct RequestBody
     /// Rejects a request whose Content-Length exceeds the function's limit. Returns null if it does
     /// not.
     /// </summary>
-    public static Task? RefuseLong(HttpContext context, DeployedFunction function)
+    public static Task? RejectTooLarge(HttpContext context, DeployedFunction function)
     {
         var (length, limit) = (context.Request.ContentLength, function.Manifest.Limits.Body);
         if (length is null || length <= limit)
@@ -164,7 +164,7 @@ internal readonly struct RequestBody
         }
 
         LiftServerLimit(context);
-        return FunctionAnswer.RefuseAsync(
+        return FunctionResponder.RejectAsync(
             context,
             StatusTable.PayloadTooLarge,
             $"The body has {length} bytes; '{function.Address}' accepts at most {limit}."

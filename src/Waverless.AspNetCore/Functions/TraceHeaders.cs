@@ -39,7 +39,7 @@ internal static class TraceHeaders
     /// Adds the id of the current span to the response if the span is recorded or the request
     /// contained a trace context.
     /// </summary>
-    public static void Answer(HttpContext context)
+    public static void AddToResponse(HttpContext context)
     {
         if (
             Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity

@@ -25,27 +25,29 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
             routes.MapMethods(
                 path,
                 methods,
-                guard.Protect(StoreFailures.Answered(Understood(endpoint)))
+                guard.Protect(StoreFailures.HandleErrors(ValidateFilters(endpoint)))
             );
 
         Route(
             Path,
             Get,
-            Written((context, ct) => node.DeadLetters.ListAsync(ViewAnswers.QueryOf(context), ct))
+            WriteResult(
+                (context, ct) => node.DeadLetters.ListAsync(ViewResponses.QueryOf(context), ct)
+            )
         );
         Route(Path + "/replay", Post, context => ChangeAllAsync(context, isReplay: true));
         Route(Path + "/drop", Post, context => ChangeAllAsync(context, isReplay: false));
         Route(
             Path + "/{id}",
             Get,
-            Written((context, ct) => node.DeadLetters.FindAsync(IdOf(context), ct))
+            WriteResult((context, ct) => node.DeadLetters.FindAsync(IdOf(context), ct))
         );
         Route(Path + "/{id}/replay", Post, ChangeOne(isReplay: true));
         Route(Path + "/{id}", Delete, ChangeOne(isReplay: false));
     }
 
     /// <summary>Rejects requests that contain a filter more than once.</summary>
-    private static RequestDelegate Understood(RequestDelegate endpoint) =>
+    private static RequestDelegate ValidateFilters(RequestDelegate endpoint) =>
         context =>
         {
             var twice = context.Request.Query.FirstOrDefault(item => item.Value.Count > 1);
@@ -59,21 +61,21 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
                 );
         };
 
-    private static RequestDelegate Written(
-        Func<HttpContext, CancellationToken, ValueTask<ViewAnswer>> read
+    private static RequestDelegate WriteResult(
+        Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> read
     ) =>
         async context =>
         {
             var answer = await read(context, context.RequestAborted);
-            await ViewAnswers.WriteAsync(context, answer);
+            await ViewResponses.WriteAsync(context, answer);
         };
 
     private RequestDelegate ChangeOne(bool isReplay) =>
-        Written((context, ct) => node.DeadLetters.ChangeAsync(IdOf(context), isReplay, ct));
+        WriteResult((context, ct) => node.DeadLetters.ChangeAsync(IdOf(context), isReplay, ct));
 
     private async Task ChangeAllAsync(HttpContext context, bool isReplay)
     {
-        var query = ViewAnswers.QueryOf(context);
+        var query = ViewResponses.QueryOf(context);
         if (query["limit"] is not null)
         {
             var why =
@@ -83,7 +85,7 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
             return;
         }
 
-        if (!ViewAnswers.Selects(query))
+        if (!ViewResponses.HasFilter(query))
         {
             var detail = $"Expected at least one of these filters: {DeadLetterFilter.Expected}.";
             await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, detail);
@@ -91,7 +93,7 @@ internal sealed class DeadLetterRoutes(NodeAccess node)
         }
 
         var answer = await node.DeadLetters.ChangeAllAsync(query, isReplay, context.RequestAborted);
-        await ViewAnswers.WriteAsync(context, answer);
+        await ViewResponses.WriteAsync(context, answer);
     }
 
     private static string IdOf(HttpContext context) => (string)context.Request.RouteValues["id"]!;

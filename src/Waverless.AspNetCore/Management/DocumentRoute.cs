@@ -14,9 +14,9 @@ internal static class DocumentRoute
     private static readonly string[] Get = [HttpMethods.Get];
 
     public static void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(ApiPath.Root + Name, Get, guard.Protect(AnswerAsync));
+        routes.MapMethods(ApiPath.Root + Name, Get, guard.Protect(HandleAsync));
 
-    private static async Task AnswerAsync(HttpContext context)
+    private static async Task HandleAsync(HttpContext context)
     {
         await using var document = typeof(DocumentRoute).Assembly.GetManifestResourceStream(Name)!;
         context.Response.ContentType = MediaType.Json;

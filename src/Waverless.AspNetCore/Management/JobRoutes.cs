@@ -17,16 +17,16 @@ internal sealed class JobRoutes(NodeAccess node)
         void Route(
             string path,
             string[] methods,
-            Func<HttpContext, CancellationToken, ValueTask<ViewAnswer>> read
+            Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> read
         ) =>
             routes.MapMethods(
                 path,
                 methods,
                 guard.Protect(
-                    StoreFailures.Answered(async context =>
+                    StoreFailures.HandleErrors(async context =>
                     {
                         var answer = await read(context, context.RequestAborted);
-                        await ViewAnswers.WriteAsync(context, answer);
+                        await ViewResponses.WriteAsync(context, answer);
                     })
                 )
             );
@@ -34,7 +34,7 @@ internal sealed class JobRoutes(NodeAccess node)
         Route(
             Path,
             Get,
-            (context, ct) => node.JobAnswers.ListAsync(ViewAnswers.QueryOf(context), ct)
+            (context, ct) => node.JobAnswers.ListAsync(ViewResponses.QueryOf(context), ct)
         );
         Route(Path + "/{id}", Get, (context, ct) => node.JobAnswers.FindAsync(IdOf(context), ct));
         Route(

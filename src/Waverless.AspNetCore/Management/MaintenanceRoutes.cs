@@ -30,7 +30,7 @@ internal sealed class MaintenanceRoutes(
             "/_waverless/api/v1/integrity-check",
             Post,
             guard.Protect(
-                StoreFailures.Answered(context => CountAsync(context, _checks, CheckAsync))
+                StoreFailures.HandleErrors(context => CountAsync(context, _checks, CheckAsync))
             )
         );
         routes.MapMethods(
@@ -76,12 +76,12 @@ internal sealed class MaintenanceRoutes(
     {
         if (count > 1)
         {
-            await BusyAsync(context, "An integrity check");
+            await RejectBusyAsync(context, "An integrity check");
             return;
         }
 
         var report = await node.Maintenance.VerifyAsync(context.RequestAborted);
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -115,13 +115,13 @@ internal sealed class MaintenanceRoutes(
 
         var name = context.Request.Query["name"].ToString();
         name = name.Length > 0 ? name : BackupName.Of(time.GetUtcNow());
-        if (BackupName.Refuse(name) is { } why)
+        if (BackupName.Validate(name) is { } why)
         {
             await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
         }
         else if (count > 1)
         {
-            await BusyAsync(context, "A backup");
+            await RejectBusyAsync(context, "A backup");
         }
         else
         {
@@ -138,13 +138,13 @@ internal sealed class MaintenanceRoutes(
                 Path.Combine(Path.GetFullPath(parent), name),
                 context.RequestAborted
             );
-            await AnswerAsync(context, report, name);
+            await RespondAsync(context, report, name);
         }
         catch (StorageException failure)
         {
             var kind = failure.Error switch
             {
-                StorageError.FolderUnusable => StatusTable.BackupRefused,
+                StorageError.FolderUnusable => StatusTable.BackupRejected,
                 StorageError.Unsupported => StatusTable.BackupsOff,
                 _ => StoreFailures.KindOf(failure),
             };
@@ -154,13 +154,13 @@ internal sealed class MaintenanceRoutes(
         {
             var kind = DiskErrors.IsFull(failure)
                 ? StatusTable.StorageFull
-                : StatusTable.BackupRefused;
+                : StatusTable.BackupRejected;
             await ProblemWriter.WriteAsync(context, kind, failure.Message);
         }
     }
 
-    private static Task AnswerAsync(HttpContext context, BackupReport report, string name) =>
-        ManagementAnswer.WriteAsync(
+    private static Task RespondAsync(HttpContext context, BackupReport report, string name) =>
+        ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -187,7 +187,7 @@ internal sealed class MaintenanceRoutes(
             }
         );
 
-    private static Task BusyAsync(HttpContext context, string what) =>
+    private static Task RejectBusyAsync(HttpContext context, string what) =>
         ProblemWriter.WriteAsync(
             context,
             StatusTable.MaintenanceBusy,
@@ -209,7 +209,7 @@ internal static class BackupName
         moment.UtcDateTime.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
 
     /// <summary>Returns the reason why a name is invalid. Null if the name is valid.</summary>
-    public static string? Refuse(string name) =>
+    public static string? Validate(string name) =>
         name.Length is > 0 and <= CharsMax
         && char.IsAsciiLetterOrDigit(name[0])
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')

@@ -41,7 +41,7 @@ internal static class ManagementRoutes
         );
         routes.Map(
             ApiPath.Upload,
-            guard.Refuse(context => UnmatchedRequests.AnswerAsync(context, false))
+            guard.ProtectError(context => UnmatchedRequests.HandleAsync(context, false))
         );
         routes.MapMethods(
             "/_waverless/api/v1/graph",
@@ -84,7 +84,7 @@ internal static class ManagementRoutes
     private static Task GraphAsync(HttpContext context, NodeAccess node)
     {
         var apps = node.Catalog.Apps.Values.Select(app => app.Manifest);
-        return ManagementAnswer.WriteAsync(
+        return ManagementResponse.WriteAsync(
             context,
             FunctionGraph.Build(apps).ToJson(),
             MediaType.Json

@@ -8,7 +8,7 @@ namespace Waverless.AspNetCore.Management;
 internal static class StoreFailures
 {
     /// <summary>Wraps an endpoint so that its storage errors are returned as problem details.</summary>
-    public static RequestDelegate Answered(RequestDelegate endpoint) =>
+    public static RequestDelegate HandleErrors(RequestDelegate endpoint) =>
         async context =>
         {
             try

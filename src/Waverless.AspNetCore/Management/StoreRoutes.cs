@@ -16,13 +16,13 @@ internal sealed class StoreRoutes(NodeAccess node)
         routes.MapMethods(
             ApiPath.Root + "statistics",
             Get,
-            guard.Protect(StoreFailures.Answered(AnswerStatisticsAsync))
+            guard.Protect(StoreFailures.HandleErrors(GetStatisticsAsync))
         );
 
-    private async Task AnswerStatisticsAsync(HttpContext context)
+    private async Task GetStatisticsAsync(HttpContext context)
     {
         var statistics = await node.Maintenance.GetStatisticsAsync(context.RequestAborted);
-        await ManagementAnswer.WriteAsync(context, json => Write(json, statistics));
+        await ManagementResponse.WriteAsync(context, json => Write(json, statistics));
     }
 
     private static void Write(Utf8JsonWriter json, StoreStatistics statistics)

@@ -20,22 +20,22 @@ internal sealed class TriggerRoutes(NodeAccess node)
             routes.MapMethods(
                 Path + path,
                 Post,
-                guard.Protect(StoreFailures.Answered(context => TurnAsync(context, pause)))
+                guard.Protect(StoreFailures.HandleErrors(context => SetPausedAsync(context, pause)))
             );
 
         Route("/pause", true);
         Route("/resume", false);
     }
 
-    private async Task TurnAsync(HttpContext context, bool pause)
+    private async Task SetPausedAsync(HttpContext context, bool pause)
     {
         var ct = context.RequestAborted;
-        var query = ViewAnswers.QueryOf(context);
+        var query = ViewResponses.QueryOf(context);
         var change =
             query[NodeViews.NodeArgument] is null or "all" && node.Cluster?.Triggers is { } all
-                ? TriggerChange.All(await all.SayAsync(pause, ct))
-                : TriggerChange.One(query, pause);
+                ? TriggerChange.ForCluster(await all.PublishAsync(pause, ct))
+                : TriggerChange.ForNode(query, pause);
         var answer = await node.Views.ReadAsync(TriggerChange.ViewName, change, ct);
-        await ViewAnswers.WriteAsync(context, answer);
+        await ViewResponses.WriteAsync(context, answer);
     }
 }

@@ -17,7 +17,7 @@ internal static class UnmatchedRequests
     /// <param name="isView">
     /// Whether the path belongs to a view. Views accept GET but have no route of their own.
     /// </param>
-    public static Task AnswerAsync(HttpContext context, bool isView)
+    public static Task HandleAsync(HttpContext context, bool isView)
     {
         var path = context.Request.Path;
         var allowed = RoutesOf(context, path)

@@ -18,28 +18,28 @@ internal sealed class ViewRoutes(NodeAccess node)
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
         const string all = $"{ApiPath.Root}{{**{View}}}";
-        routes.MapMethods(all, Get, guard.Protect(StoreFailures.Answered(AnswerAsync)));
+        routes.MapMethods(all, Get, guard.Protect(StoreFailures.HandleErrors(HandleAsync)));
         routes.Map(
             all,
-            guard.Refuse(context =>
-                UnmatchedRequests.AnswerAsync(context, Find(context).Name is not null)
+            guard.ProtectError(context =>
+                UnmatchedRequests.HandleAsync(context, Find(context).Name is not null)
             )
         );
     }
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
         var (name, id) = Find(context);
         if (name is null)
         {
-            await UnmatchedRequests.AnswerAsync(context, isView: false);
+            await UnmatchedRequests.HandleAsync(context, isView: false);
             return;
         }
 
-        var query = ViewAnswers.QueryOf(context);
+        var query = ViewResponses.QueryOf(context);
         query = id is null ? query : query.With("id", id);
         var answer = await node.Views.ReadAsync(name, query, context.RequestAborted);
-        await ViewAnswers.WriteAsync(context, answer);
+        await ViewResponses.WriteAsync(context, answer);
     }
 
     /// <summary>

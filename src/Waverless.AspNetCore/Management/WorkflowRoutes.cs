@@ -22,22 +22,22 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     private static readonly string[] Get = [HttpMethods.Get];
     private static readonly string[] Post = [HttpMethods.Post];
 
-    private WorkflowAnswers Answers => node.WorkflowAnswers;
+    private WorkflowResponses Answers => node.WorkflowAnswers;
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
         void Route(
             string path,
             string[] methods,
-            Func<HttpContext, CancellationToken, ValueTask<ViewAnswer>> answer
+            Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> answer
         ) =>
             routes.MapMethods(
                 path,
                 methods,
-                guard.Protect(StoreFailures.Answered(context => WriteAsync(context, answer)))
+                guard.Protect(StoreFailures.HandleErrors(context => WriteAsync(context, answer)))
             );
 
-        Route(All, Get, (context, ct) => Answers.ListAsync(ViewAnswers.QueryOf(context), ct));
+        Route(All, Get, (context, ct) => Answers.ListAsync(ViewResponses.QueryOf(context), ct));
         Route(
             One,
             Get,
@@ -67,16 +67,16 @@ internal sealed class WorkflowRoutes(NodeAccess node)
 
     private static async Task WriteAsync(
         HttpContext context,
-        Func<HttpContext, CancellationToken, ValueTask<ViewAnswer>> answer
+        Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> answer
     )
     {
         try
         {
-            await ViewAnswers.WriteAsync(context, await answer(context, context.RequestAborted));
+            await ViewResponses.WriteAsync(context, await answer(context, context.RequestAborted));
         }
         catch (KvWriteException rejected)
         {
-            await CommitAnswer.WriteAsync(context, rejected.Result);
+            await CommitResponse.WriteAsync(context, rejected.Result);
         }
         catch (ArgumentException invalid)
         {
@@ -84,17 +84,17 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         }
     }
 
-    private async ValueTask<ViewAnswer> StartAsync(HttpContext context, CancellationToken ct) =>
+    private async ValueTask<ViewResponse> StartAsync(HttpContext context, CancellationToken ct) =>
         await Answers.StartAsync(
             FunctionOf(context),
             context.Request.Query["id"],
-            await BodyAsync(context, ct),
+            await ReadBodyAsync(context, ct),
             ct
         );
 
-    private async ValueTask<ViewAnswer> RaiseAsync(HttpContext context, CancellationToken ct)
+    private async ValueTask<ViewResponse> RaiseAsync(HttpContext context, CancellationToken ct)
     {
-        var data = await BodyAsync(context, ct);
+        var data = await ReadBodyAsync(context, ct);
         var name = Value(context, "name");
         return await ChangeAsync(
             context,
@@ -103,7 +103,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         );
     }
 
-    private async ValueTask<ViewAnswer> RetryAsync(HttpContext context, CancellationToken ct)
+    private async ValueTask<ViewResponse> RetryAsync(HttpContext context, CancellationToken ct)
     {
         var step = default(long?);
         if (context.Request.Query["step"] is [{ Length: > 0 } text])
@@ -111,18 +111,18 @@ internal sealed class WorkflowRoutes(NodeAccess node)
             if (!long.TryParse(text, CultureInfo.InvariantCulture, out var number) || number < 0)
             {
                 var why = $"'step={text}' is not valid; expected a step number from the history.";
-                return ViewAnswer.Refuse(ViewAnswer.BadRequest, why);
+                return ViewResponse.Error(ViewResponse.BadRequest, why);
             }
 
             step = number;
         }
 
-        var body = await BodyAsync(context, ct);
+        var body = await ReadBodyAsync(context, ct);
         var input = body.IsEmpty ? default(ReadOnlyMemory<byte>?) : body;
         return await Answers.RetryAsync(FunctionOf(context), Value(context, "id"), step, input, ct);
     }
 
-    private ValueTask<ViewAnswer> ChangeAsync(
+    private ValueTask<ViewResponse> ChangeAsync(
         HttpContext context,
         Func<IWorkflows, string, string, ValueTask<bool>> change,
         CancellationToken ct
@@ -137,7 +137,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     /// the size of requests and the store limits the size of payloads.
     /// </summary>
     /// <exception cref="ArgumentException">The body is neither JSON nor declared as binary.</exception>
-    private static async Task<ReadOnlyMemory<byte>> BodyAsync(
+    private static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(
         HttpContext context,
         CancellationToken ct
     )
@@ -147,7 +147,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         var body = into.ToArray();
         if (body.Length > 0 && context.Request.ContentType != MediaTypeNames.Application.Octet)
         {
-            DemandJson(body);
+            ValidateJson(body);
         }
 
         return body;
@@ -157,7 +157,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
     /// Throws if the body is not valid JSON. The request then fails immediately, and the workflow
     /// never receives the invalid data.
     /// </summary>
-    private static void DemandJson(ReadOnlySpan<byte> body)
+    private static void ValidateJson(ReadOnlySpan<byte> body)
     {
         var reader = new Utf8JsonReader(body);
         try

@@ -19,7 +19,7 @@ internal sealed class FailureDetails
     // Separate from the management API's throttle. A function request may carry a token for the
     // host's own authentication, and such a token counts as a wrong API key. A shared throttle would
     // then block the caller from the management API.
-    private readonly FailedKeyThrottle _wrong;
+    private readonly FailedKeyThrottle _throttle;
     private readonly SignIn _signIn;
 
     public FailureDetails(IServiceProvider services, WaverlessHttpOptions options)
@@ -28,7 +28,7 @@ internal sealed class FailureDetails
             options.DetailedErrors
             ?? services.GetService<IWebHostEnvironment>()?.IsDevelopment() == true;
         _keys = new ApiKeys(options.ApiKeys, options.Keys);
-        _wrong = new FailedKeyThrottle(services.GetRequiredService<TimeProvider>());
+        _throttle = new FailedKeyThrottle(services.GetRequiredService<TimeProvider>());
         _signIn = SignIn.ForManagement(services, options);
     }
 
@@ -69,6 +69,6 @@ internal sealed class FailureDetails
     private bool HasKey(HttpContext context) =>
         !_keys.IsEmpty
         && ApiKeys.Of(context.Request) is { } key
-        && _wrong.TryFind(context.Connection.RemoteIpAddress, key, _keys, out var caller)
+        && _throttle.TryFind(context.Connection.RemoteIpAddress, key, _keys, out var caller)
         && caller is not null;
 }

@@ -23,7 +23,7 @@ internal static class ProblemWriter
         response.StatusCode = kind.Status;
         response.ContentType = ContentType;
         response.Headers.CacheControl = "no-store";
-        if (kind.RetryLater)
+        if (kind.IsRetryable)
         {
             response.Headers.RetryAfter = RetryAfterSeconds;
         }

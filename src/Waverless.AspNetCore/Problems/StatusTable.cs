@@ -30,19 +30,19 @@ internal static class StatusTable
         429,
         "queue_full",
         "The app's queue is full",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind Overloaded = new(
         503,
         "overloaded",
         "The node is overloaded",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind Unavailable = new(
         503,
         "unavailable",
         "Temporarily unavailable",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind TimedOut = new(504, "timed_out", "The deadline passed");
 
@@ -76,19 +76,19 @@ internal static class StatusTable
         409,
         "conflict",
         "Conflict with another write",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind Deadlock = new(
         409,
         "deadlock",
         "Functions are waiting for each other",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind LockLost = new(
         409,
         "lock_lost",
         "The function lost a lock",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind TooManyReads = new(
         500,
@@ -100,7 +100,7 @@ internal static class StatusTable
         "diverged",
         "The function made different calls when it ran again"
     );
-    public static readonly ProblemKind IdempotencyKeyRefused = new(
+    public static readonly ProblemKind IdempotencyKeyRejected = new(
         400,
         "idempotency_key_refused",
         "The idempotency key cannot be used"
@@ -141,7 +141,7 @@ internal static class StatusTable
         "last_worker",
         "No other worker is active"
     );
-    public static readonly ProblemKind NodeAway = new(
+    public static readonly ProblemKind NodeOffline = new(
         409,
         "node_away",
         "The node is offline and still owns partitions"
@@ -170,7 +170,7 @@ internal static class StatusTable
         503,
         "metadata_unavailable",
         "The cluster's metadata store is unreachable",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind UnknownKey = new(
         404,
@@ -182,7 +182,7 @@ internal static class StatusTable
         "condition_failed",
         "Another write has changed the key"
     );
-    public static readonly ProblemKind PastNotKept = new(
+    public static readonly ProblemKind HistoryNotKept = new(
         410,
         "past_not_kept",
         "The earlier value of the key is not available"
@@ -202,7 +202,7 @@ internal static class StatusTable
         "backups_off",
         "Backups over HTTP are disabled"
     );
-    public static readonly ProblemKind BackupRefused = new(
+    public static readonly ProblemKind BackupRejected = new(
         409,
         "backup_refused",
         "The backup cannot be written under that name"
@@ -211,7 +211,7 @@ internal static class StatusTable
         503,
         "maintenance_busy",
         "The same operation is already running",
-        RetryLater: true
+        IsRetryable: true
     );
     public static readonly ProblemKind StorageFailed = new(
         500,
@@ -236,7 +236,7 @@ internal static class StatusTable
     public static readonly ProblemKind AccessDenied = new(403, "access_denied", "Access denied");
     public static readonly ProblemKind KeyMissing = new(401, "api_key_missing", "No API key");
     public static readonly ProblemKind KeyWrong = new(401, "api_key_wrong", "Unknown API key");
-    public static readonly ProblemKind KeysGuessed = new(
+    public static readonly ProblemKind TooManyWrongKeys = new(
         429,
         "too_many_wrong_keys",
         "Too many invalid API keys were sent from this address"
@@ -251,7 +251,7 @@ internal static class StatusTable
         "remote_management_off",
         "Management is available only on this machine"
     );
-    public static readonly ProblemKind HostRefused = new(
+    public static readonly ProblemKind HostRejected = new(
         403,
         "host_refused",
         "The Host header does not name this machine"
@@ -262,11 +262,11 @@ internal static class StatusTable
         "The request comes from another site"
     );
 
-    private static readonly ProblemKind NodeSilent = new(
+    private static readonly ProblemKind NodeUnresponsive = new(
         503,
         "node_silent",
         "The node does not answer",
-        RetryLater: true
+        IsRetryable: true
     );
     private static readonly ProblemKind ManifestInvalid = new(
         422,
@@ -352,7 +352,7 @@ internal static class StatusTable
             InvocationStatus.Deadlock => Deadlock,
             InvocationStatus.TooManyReads => TooManyReads,
             InvocationStatus.Diverged => Diverged,
-            InvocationStatus.IdempotencyKeyRefused => IdempotencyKeyRefused,
+            InvocationStatus.IdempotencyKeyRefused => IdempotencyKeyRejected,
             InvocationStatus.IdempotencyKeyReused => IdempotencyKeyReused,
             InvocationStatus.IdempotencyKeyBusy => IdempotencyKeyBusy,
             InvocationStatus.StorageFull => StorageFull,
@@ -366,9 +366,9 @@ internal static class StatusTable
     public static ProblemKind OfView(string code) =>
         code switch
         {
-            ViewAnswer.NotFound => NotFound,
-            ViewAnswer.BadRequest => BadRequest,
-            ViewAnswer.NodeSilent => NodeSilent,
+            ViewResponse.NotFound => NotFound,
+            ViewResponse.BadRequest => BadRequest,
+            ViewResponse.NodeUnresponsive => NodeUnresponsive,
             _ => new ProblemKind(409, code, "The request conflicts with the current state"),
         };
 
@@ -380,7 +380,7 @@ internal static class StatusTable
             ClusterChangeError.UnknownNode => UnknownNode,
             ClusterChangeError.HoldsMetadata => HoldsMetadata,
             ClusterChangeError.LastWorker => LastWorker,
-            ClusterChangeError.NodeAway => NodeAway,
+            ClusterChangeError.NodeAway => NodeOffline,
             ClusterChangeError.Restarted => NodeRestarted,
             ClusterChangeError.NoAuthority => NoAuthority,
             ClusterChangeError.JoinPortTaken => JoinPortTaken,

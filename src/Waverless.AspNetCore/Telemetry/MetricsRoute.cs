@@ -34,7 +34,7 @@ internal static class MetricsRoute
         routes
             .MapMethods(Path, Get, guard.Protect(meters.ScrapeAsync))
             .DisableHttpMetrics()
-            .WithMetadata(SignIn.TakesKeys);
+            .WithMetadata(SignIn.ApiKeyMetadata);
     }
 
     private static ILogger LoggerOf(IServiceProvider services) =>

@@ -85,18 +85,18 @@ internal static class PrometheusNames
         var slash = plain.IndexOf('/', StringComparison.Ordinal);
         if (slash < 0)
         {
-            return _units.TryGetValue(plain, out var known) ? known : Words(plain);
+            return _units.TryGetValue(plain, out var known) ? known : SanitizeUnit(plain);
         }
 
         var (amount, per) = (plain[..slash], plain[(slash + 1)..]);
         if (per.Length == 0)
         {
-            return Words(amount);
+            return SanitizeUnit(amount);
         }
 
         amount = _units.TryGetValue(amount, out var ofAmount) ? ofAmount : amount;
         per = _rates.TryGetValue(per, out var ofRate) ? ofRate : per;
-        return Words($"{amount}_per_{per}");
+        return SanitizeUnit($"{amount}_per_{per}");
     }
 
     /// <summary>Returns the name of a label.</summary>
@@ -135,7 +135,7 @@ internal static class PrometheusNames
     }
 
     /// <summary>Replaces invalid characters of a unit with single underscores.</summary>
-    private static string Words(string unit) => MetricName(unit).Trim('_');
+    private static string SanitizeUnit(string unit) => MetricName(unit).Trim('_');
 
     /// <summary>Removes annotations in braces, which describe what is counted.</summary>
     private static string WithoutAnnotations(string unit)

@@ -13,7 +13,7 @@ internal sealed class ScrapedMeters : IDisposable
 {
     private readonly MeterProvider _meters;
     private readonly PullMetricExporter _collected = new();
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _scrapeLock = new(1);
     private readonly KeyValuePair<string, string> _node;
     private int _expectedBytes = 16 * 1024;
 
@@ -21,7 +21,7 @@ internal sealed class ScrapedMeters : IDisposable
     {
         _node = new(NodeResource.Node, NodeResource.NodeOf(services));
         _meters = NodeMeters
-            .Read(services, HostTelemetry.OptionsOf(services))
+            .CreateBuilder(services, HostTelemetry.OptionsOf(services))
             .AddReader(new BaseExportingMetricReader(_collected))
             .Build();
     }
@@ -42,7 +42,7 @@ internal sealed class ScrapedMeters : IDisposable
     public void Dispose()
     {
         _meters.Dispose();
-        _turn.Dispose();
+        _scrapeLock.Dispose();
     }
 
     /// <summary>
@@ -52,7 +52,7 @@ internal sealed class ScrapedMeters : IDisposable
     /// </summary>
     private async Task<ReadOnlyMemory<byte>> ReadAsync(bool isOpenMetrics, CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _scrapeLock.WaitAsync(ct);
         try
         {
             var output = new ArrayBufferWriter<byte>(_expectedBytes);
@@ -63,7 +63,7 @@ internal sealed class ScrapedMeters : IDisposable
         }
         finally
         {
-            _turn.Release();
+            _scrapeLock.Release();
         }
     }
 
@@ -92,12 +92,12 @@ internal static class ScrapeFormat
             return false;
         }
 
-        var open = accepted.Where(IsOpen).Select(Quality).DefaultIfEmpty(0).Max();
+        var open = accepted.Where(IsOpenMetricsType).Select(Quality).DefaultIfEmpty(0).Max();
         var text = accepted.Where(IsText).Select(Quality).DefaultIfEmpty(0).Max();
         return open > 0 && open >= text;
     }
 
-    private static bool IsOpen(MediaTypeHeaderValue type) =>
+    private static bool IsOpenMetricsType(MediaTypeHeaderValue type) =>
         type.MediaType.Equals(OpenMetricsType, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsText(MediaTypeHeaderValue type) =>

@@ -13,7 +13,7 @@ internal static class ServerSpans
     public static void Add(TracerProviderBuilder trace) =>
         trace.AddAspNetCoreInstrumentation(options =>
         {
-            options.Filter = IsOfUser;
+            options.Filter = ShouldTrace;
             options.EnrichWithHttpResponse = NameFunction;
         });
 
@@ -21,7 +21,7 @@ internal static class ServerSpans
     /// Returns whether the request should be traced. Requests for metrics and health checks are not
     /// traced.
     /// </summary>
-    private static bool IsOfUser(HttpContext context) =>
+    private static bool ShouldTrace(HttpContext context) =>
         !context.Request.Path.StartsWithSegments("/metrics", StringComparison.OrdinalIgnoreCase)
         && !context.Request.Path.StartsWithSegments("/health", StringComparison.OrdinalIgnoreCase);
 

@@ -32,7 +32,7 @@ internal static class AppsCommand
             ScopeOptions.Text,
             PageOptions.Limit,
             PageOptions.After,
-        }.Does(
+        }.WithAction(
             (run, ct) =>
                 run.GetOptional(app) is { } one ? ShowAsync(run, one, run.Get(manifest), ct)
                 : run.Get(manifest) ? throw ToolException.Usage("--manifest requires an app.")
@@ -48,7 +48,7 @@ internal static class AppsCommand
             ("after", run.Get(PageOptions.After))
         );
         var answer = await run.Node.GetAsync("apps", query, ct);
-        run.Output.Answer(answer, () => TableOf(answer));
+        run.Output.PrintResponse(answer, () => TableOf(answer));
         run.NoteNext(answer);
     }
 
@@ -100,7 +100,7 @@ internal static class AppsCommand
             ">Dead letters"
         )
         {
-            Empty = "No apps are deployed. To deploy one, run 'waverless deploy FOLDER'.",
+            EmptyText = "No apps are deployed. To deploy one, run 'waverless deploy FOLDER'.",
         };
         foreach (var app in answer.List("apps"))
         {

@@ -38,12 +38,12 @@ internal static class DeployCommand
         {
             paths,
             name,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var packages = Read(run, run.Get(paths), run.Get(name));
                 var answer = await SendAsync(run.Node, packages, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
             }
         );
     }

@@ -7,14 +7,14 @@ namespace Waverless.Cli.Apps;
 /// Graph that shows which functions start which other functions. Covers one app or all apps.
 /// </summary>
 /// <param name="Functions">Addresses of the functions, sorted.</param>
-/// <param name="Starts">Triggers from outside, such as HTTP, by function.</param>
+/// <param name="Triggers">Triggers from outside, such as HTTP, by function.</param>
 /// <param name="Edges">
 /// Connections from a function to the functions that it starts, with the trigger.
 /// </param>
 /// <param name="Cycles">Groups of functions that start each other in a cycle.</param>
 internal sealed record EventGraph(
     IReadOnlyList<string> Functions,
-    IReadOnlyList<(string Function, string What)> Starts,
+    IReadOnlyList<(string Function, string What)> Triggers,
     IReadOnlyList<(string From, string To, string What)> Edges,
     IReadOnlyList<string[]> Cycles
 )

@@ -22,7 +22,7 @@ internal static class FunctionTable
             ">Calls"
         )
         {
-            Empty = "No functions.",
+            EmptyText = "No functions.",
         };
         foreach (var function in functions)
         {
@@ -30,7 +30,7 @@ internal static class FunctionTable
             var total = function.Member("total") ?? default;
             table.Add(
                 new(function.Text("function"), Tone.Strong),
-                string.Join(", ", StartsOf(function)),
+                string.Join(", ", TriggersOf(function)),
                 Units.Count(minute.Number("invocations")),
                 Phrases.Failures(minute.Number("failures")),
                 Units.Count(minute.Number("coldStarts")),
@@ -43,7 +43,7 @@ internal static class FunctionTable
         return table;
     }
 
-    private static IEnumerable<string> StartsOf(JsonElement function)
+    private static IEnumerable<string> TriggersOf(JsonElement function)
     {
         foreach (var route in function.List("http"))
         {

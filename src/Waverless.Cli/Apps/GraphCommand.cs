@@ -30,7 +30,7 @@ internal static class GraphCommand
             format,
             ScopeOptions.App,
             live,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var load = run.Get(live)

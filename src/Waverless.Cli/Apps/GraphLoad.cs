@@ -20,20 +20,20 @@ internal sealed record GraphLoad(
     public static GraphLoad Read(JsonElement json) =>
         new(
             json.List("functions")
-                .ToDictionary(function => function.Text("function") ?? "", TellFunction),
+                .ToDictionary(function => function.Text("function") ?? "", FormatFunction),
             json.List("edges")
                 .ToDictionary(
                     edge => (edge.Text("from") ?? "", edge.Text("to") ?? ""),
-                    edge => TellEdge(edge)
+                    edge => FormatEdge(edge)
                 )
         );
 
-    private static string TellFunction(JsonElement function) =>
+    private static string FormatFunction(JsonElement function) =>
         $"{Units.Count(function.Number("ratePerSecond"))}/s"
         + (function.Number("p99Ms") is { } p99 ? $", p99 {Units.Duration(p99)}" : "")
         + (function.Number("failures") is > 0 and var failed ? $", {failed} failed" : "");
 
-    private static string TellEdge(JsonElement edge) =>
+    private static string FormatEdge(JsonElement edge) =>
         $"{Units.Count(edge.Number("ratePerSecond"))}/s"
         + (
             edge.Number("backlog") is > 0 and var waiting

@@ -17,7 +17,7 @@ internal static class GraphText
         foreach (var function in graph.Functions)
         {
             text.Append(graph.Label(function)).Append('\n');
-            foreach (var (_, what) in graph.Starts.Where(start => start.Function == function))
+            foreach (var (_, what) in graph.Triggers.Where(start => start.Function == function))
             {
                 text.Append("  started by ").Append(what).Append('\n');
             }

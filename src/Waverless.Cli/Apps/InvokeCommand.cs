@@ -46,7 +46,7 @@ internal static class InvokeCommand
             InputOption.File,
             Type,
             Partition,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {

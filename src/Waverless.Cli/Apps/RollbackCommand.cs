@@ -25,7 +25,7 @@ internal static class RollbackCommand
         {
             app,
             version,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var answer = await run.Node.PostAsync(
@@ -34,7 +34,7 @@ internal static class RollbackCommand
                     null,
                     ct
                 );
-                run.Output.Answer(
+                run.Output.PrintResponse(
                     answer,
                     $"{answer.Text("app")} runs version {answer.Text("version")} again"
                 );

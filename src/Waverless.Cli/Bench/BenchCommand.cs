@@ -12,10 +12,10 @@ namespace Waverless.Cli.Bench;
 internal static class BenchCommand
 {
     private const double DefaultRate = 100;
-    private static readonly TimeSpan LengthByDefault = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LengthMin = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LengthMax = TimeSpan.FromDays(1);
-    private static readonly TimeSpan WarmUpByDefault = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinDuration = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(1);
+    private static readonly TimeSpan DefaultWarmUp = TimeSpan.FromSeconds(3);
 
     private static readonly Option<string?> Rate = new("--rate")
     {
@@ -32,7 +32,7 @@ internal static class BenchCommand
         HelpName = "N",
     };
 
-    private static readonly Option<TimeSpan?> Length = Durations.Option(
+    private static readonly Option<TimeSpan?> Duration = Durations.Option(
         "--for",
         "The duration of the measurement. Default: 10s"
     );
@@ -93,7 +93,7 @@ internal static class BenchCommand
             CallArguments.Type,
             Rate,
             Callers,
-            Length,
+            Duration,
             WarmUp,
             CallArguments.Method,
             CallArguments.Headers,
@@ -103,7 +103,7 @@ internal static class BenchCommand
             Append,
             ProcessId,
             Profile,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {
@@ -142,7 +142,7 @@ internal static class BenchCommand
         foreach (var load in loads)
         {
             var name = loads.Count == 1 ? title : $"{title}, {load.PerSecond:0.##}/s";
-            using var progress = new ProgressLine(run.Terminal, name, load.WarmUp + load.Length);
+            using var progress = new ProgressLine(run.Terminal, name, load.WarmUp + load.Duration);
             var outcome = await new LoadRun(http, usage, time).RunAsync(load, ct);
             runs.Add(RunSummary.Of(name, labels, outcome));
         }
@@ -161,7 +161,7 @@ internal static class BenchCommand
             run.GetOptional(CallArguments.Target) is not null
             || run.Get(Rate) is not null
             || run.Get(Callers) is not null
-            || run.Get(Length) is not null
+            || run.Get(Duration) is not null
         )
         {
             throw ToolException.Usage(
@@ -181,10 +181,10 @@ internal static class BenchCommand
             }
 
             var time = run.Terminal.Time;
-            using var progress = new ProgressLine(run.Terminal, title, plan.Length);
+            using var progress = new ProgressLine(run.Terminal, title, plan.Duration);
             var started = time.GetUtcNow();
             var recorded = await new UserLoop(plan, targets, time).RunAsync(ct);
-            var settings = new LoadSettings { Callers = plan.UsersMax, Length = plan.Length };
+            var settings = new LoadSettings { Callers = plan.UsersMax, Duration = plan.Duration };
             var runs = plan.Calls.Zip(
                 recorded,
                 (call, results) =>
@@ -237,8 +237,8 @@ internal static class BenchCommand
         var (rates, callers) = (run.Get(Rate), run.Get(Callers));
         var load = new LoadSettings
         {
-            Length = Checked("--for", run.Get(Length) ?? LengthByDefault, LengthMin),
-            WarmUp = Checked("--warm-up", run.Get(WarmUp) ?? WarmUpByDefault, TimeSpan.Zero),
+            Duration = ValidateDuration("--for", run.Get(Duration) ?? DefaultDuration, MinDuration),
+            WarmUp = ValidateDuration("--warm-up", run.Get(WarmUp) ?? DefaultWarmUp, TimeSpan.Zero),
         };
         if (callers is not { } count)
         {
@@ -257,15 +257,15 @@ internal static class BenchCommand
             );
         }
 
-        return count is >= 1 and <= OpenLoop.UnderWayMax
+        return count is >= 1 and <= OpenLoop.PendingMax
             ? [load with { Callers = count }]
             : throw ToolException.Usage(
-                $"--callers is {count}; expected 1 to {OpenLoop.UnderWayMax}."
+                $"--callers is {count}; expected 1 to {OpenLoop.PendingMax}."
             );
     }
 
-    private static TimeSpan Checked(string option, TimeSpan time, TimeSpan min) =>
-        time >= min && time <= LengthMax
+    private static TimeSpan ValidateDuration(string option, TimeSpan time, TimeSpan min) =>
+        time >= min && time <= MaxDuration
             ? time
             : throw ToolException.Usage(
                 $"{option} is {time.TotalSeconds} s; expected {min.TotalSeconds} s to 1d."
@@ -293,7 +293,7 @@ internal static class BenchCommand
         var load = loads[0].PerSecond is null
             ? $"--callers {loads[0].Callers}"
             : "--rate " + string.Join(',', loads.Select(load => Number(load.PerSecond!.Value)));
-        var length = Number(loads[0].Length.TotalSeconds);
+        var length = Number(loads[0].Duration.TotalSeconds);
         return $"waverless bench {target} {load} --for {length}s "
             + $"--warm-up {Number(loads[0].WarmUp.TotalSeconds)}s";
     }

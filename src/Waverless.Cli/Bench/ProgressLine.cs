@@ -6,22 +6,22 @@ namespace Waverless.Cli.Bench;
 internal sealed class ProgressLine : IDisposable
 {
     private const int Cells = 30;
-    private static readonly TimeSpan DrawEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan DrawInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Terminal _terminal;
     private readonly string _name;
-    private readonly TimeSpan _length;
+    private readonly TimeSpan _duration;
     private readonly long _began;
     private readonly ITimer? _timer;
     private readonly Lock _gate = new();
-    private bool _isOver;
+    private bool _isDisposed;
 
     public ProgressLine(Terminal terminal, string name, TimeSpan length)
     {
-        (_terminal, _name, _length) = (terminal, new Phrase(name).Shown, length);
+        (_terminal, _name, _duration) = (terminal, new Phrase(name).EscapedText, length);
         _began = terminal.Time.GetTimestamp();
         _timer = terminal.HasColours
-            ? terminal.Time.CreateTimer(_ => Draw(), null, TimeSpan.Zero, DrawEvery)
+            ? terminal.Time.CreateTimer(_ => Draw(), null, TimeSpan.Zero, DrawInterval)
             : null;
     }
 
@@ -35,7 +35,7 @@ internal sealed class ProgressLine : IDisposable
         _timer.Dispose();
         lock (_gate)
         {
-            _isOver = true;
+            _isDisposed = true;
             _terminal.Error.Write("\r\e[K");
         }
     }
@@ -43,14 +43,14 @@ internal sealed class ProgressLine : IDisposable
     private void Draw()
     {
         var passed = _terminal.Time.GetElapsedTime(_began);
-        var done = (int)Math.Min(Cells, passed / _length * Cells);
+        var done = (int)Math.Min(Cells, passed / _duration * Cells);
         var bar = new string('█', done) + new string('░', Cells - done);
         lock (_gate)
         {
-            if (!_isOver)
+            if (!_isDisposed)
             {
                 _terminal.Error.Write(
-                    $"\r{bar} {passed.TotalSeconds:0} of {_length.TotalSeconds:0} s  {_name}\e[K"
+                    $"\r{bar} {passed.TotalSeconds:0} of {_duration.TotalSeconds:0} s  {_name}\e[K"
                 );
             }
         }

@@ -43,15 +43,15 @@ internal sealed class ChildNode(ParentProcess parent) : ILogSink
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            parent.Tell(ChildJson.Write(new ChildLine(Failed: e.Message)));
+            parent.WriteLine(ChildJson.Write(new ChildLine(Failed: e.Message)));
             return ExitCode.Failed;
         }
 
-        parent.Tell(ChildJson.Write(new ChildLine(Ready: node.Urls.First())));
-        while (await parent.HearAsync(ct) is { } order)
+        parent.WriteLine(ChildJson.Write(new ChildLine(Ready: node.Urls.First())));
+        while (await parent.ReadLineAsync(ct) is { } order)
         {
-            await ObeyAsync(node, network, order.Split(' ', 2), ct);
-            parent.Tell(ChildJson.Write(new ChildLine(Done: order)));
+            await ExecuteAsync(node, network, order.Split(' ', 2), ct);
+            parent.WriteLine(ChildJson.Write(new ChildLine(Done: order)));
         }
 
         await node.StopAsync(ct);
@@ -62,11 +62,11 @@ internal sealed class ChildNode(ParentProcess parent) : ILogSink
     {
         if (!_isQuiet || entry.Kind <= LogKind.Warning)
         {
-            parent.Tell(ChildJson.Write(new ChildLine(Entry: entry)));
+            parent.WriteLine(ChildJson.Write(new ChildLine(Entry: entry)));
         }
     }
 
-    private static async Task ObeyAsync(
+    private static async Task ExecuteAsync(
         WebApplication node,
         CutNetwork network,
         string[] order,

@@ -20,7 +20,7 @@ internal static class NodeCommand
         )
         {
             Hidden = true,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     /// <summary>
     /// Ignores Ctrl+C, which the terminal also sends to child processes. The parent process decides
@@ -31,7 +31,7 @@ internal static class NodeCommand
         var ct = CancellationToken.None;
         using var input = new StreamReader(run.Terminal.OpenInput());
         var parent = new ParentProcess(input, run.Terminal.Out);
-        if (await parent.HearAsync(ct) is not { } first)
+        if (await parent.ReadLineAsync(ct) is not { } first)
         {
             return ExitCode.Ok;
         }

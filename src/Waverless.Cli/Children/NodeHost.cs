@@ -59,7 +59,7 @@ internal static class NodeHost
         }
         else if (network is not null)
         {
-            builder.Services.AddSingleton<TransportLayer>(network.Between);
+            builder.Services.AddSingleton<TransportLayer>(network.Wrap);
         }
 
         builder.Services.AddWaverless(waverless =>

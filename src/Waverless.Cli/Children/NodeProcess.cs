@@ -6,7 +6,7 @@ namespace Waverless.Cli.Children;
 /// <summary>Controls a node in a child process. Only one command can run at a time.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
 
     private readonly NodeSettings _settings;
     private readonly ILogSink _log;
@@ -22,8 +22,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         (_settings, _log, Url) = (settings, log, new Uri(settings.Url));
         _process = settings.NetworkNamespace is { } network
-            ? ToolProcess.StartIn(network, Hear, NodeCommand.Name)
-            : ToolProcess.Start(Hear, NodeCommand.Name);
+            ? ToolProcess.StartIn(network, OnOutput, NodeCommand.Name)
+            : ToolProcess.Start(OnOutput, NodeCommand.Name);
     }
 
     /// <summary>HTTP address of the node.</summary>
@@ -46,9 +46,9 @@ internal sealed class NodeProcess : IAsyncDisposable
         var node = new NodeProcess(settings, log);
         try
         {
-            await node._process.SayAsync(ChildJson.Write(settings));
+            await node._process.WriteLineAsync(ChildJson.Write(settings));
             var first = await Task.WhenAny(node._ready.Task, node._process.Exited)
-                .WaitAsync(ReadyWithin, ct);
+                .WaitAsync(ReadyTimeout, ct);
             if (first != node._ready.Task && !node._ready.Task.IsCompleted)
             {
                 throw NotStarted("its process ended");
@@ -60,7 +60,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         catch (TimeoutException)
         {
             await node.DisposeAsync();
-            throw NotStarted($"it did not become ready within {ReadyWithin.TotalSeconds} s");
+            throw NotStarted($"it did not become ready within {ReadyTimeout.TotalSeconds} s");
         }
         catch
         {
@@ -70,11 +70,11 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>Sends a command and waits until the node has executed it.</summary>
-    public async Task OrderAsync(string order, CancellationToken ct)
+    public async Task SendCommandAsync(string order, CancellationToken ct)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _done = done;
-        await _process.SayAsync(order);
+        await _process.WriteLineAsync(order);
         await Task.WhenAny(done.Task, _process.Exited).WaitAsync(ct);
     }
 
@@ -100,7 +100,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         await _process.DisposeAsync();
     }
 
-    private void Hear(string text)
+    private void OnOutput(string text)
     {
         if (JsonSerializer.Deserialize(text, ChildJson.Default.ChildLine) is not { } line)
         {

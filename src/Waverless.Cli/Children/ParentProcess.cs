@@ -8,10 +8,10 @@ internal sealed class ParentProcess(TextReader input, TextWriter output)
     private readonly Lock _gate = new();
 
     /// <summary>Reads the next line. Null if the parent has ended or closed the input.</summary>
-    public ValueTask<string?> HearAsync(CancellationToken ct) => input.ReadLineAsync(ct);
+    public ValueTask<string?> ReadLineAsync(CancellationToken ct) => input.ReadLineAsync(ct);
 
     /// <summary>Writes a line. Thread-safe. Does not throw if the parent has ended.</summary>
-    public void Tell(string line)
+    public void WriteLine(string line)
     {
         lock (_gate)
         {

@@ -11,12 +11,12 @@ internal sealed class StoppedProcess : IAsyncDisposable
 {
     // The helper shell must ignore Ctrl+C, because the terminal sends that signal to child processes
     // too.
-    private const string Watch =
+    private const string WatchdogScript =
         "trap '' INT TERM HUP; kill -STOP \"$0\"; echo; read -r _; kill -CONT \"$0\"";
 
-    private readonly Process _watch;
+    private readonly Process _watchdog;
 
-    private StoppedProcess(Process watch) => _watch = watch;
+    private StoppedProcess(Process watch) => _watchdog = watch;
 
     /// <summary>Suspends a process with SIGSTOP and returns once it has stopped.</summary>
     /// <exception cref="ToolException">The operating system does not support this.</exception>
@@ -35,7 +35,7 @@ internal sealed class StoppedProcess : IAsyncDisposable
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            ArgumentList = { "-c", Watch, process.ToString(CultureInfo.InvariantCulture) },
+            ArgumentList = { "-c", WatchdogScript, process.ToString(CultureInfo.InvariantCulture) },
         };
         var watch = Process.Start(start)!;
         watch.StandardOutput.ReadLine();
@@ -45,8 +45,8 @@ internal sealed class StoppedProcess : IAsyncDisposable
     /// <summary>Resumes the process with SIGCONT.</summary>
     public async ValueTask DisposeAsync()
     {
-        _watch.StandardInput.Close();
-        await _watch.WaitForExitAsync();
-        _watch.Dispose();
+        _watchdog.StandardInput.Close();
+        await _watchdog.WaitForExitAsync();
+        _watchdog.Dispose();
     }
 }

@@ -10,7 +10,7 @@ namespace Waverless.Cli.Children;
 /// </summary>
 internal sealed class ToolProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan EndWithin = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(15);
     private readonly Process _process;
 
     private ToolProcess(Process process)
@@ -66,7 +66,7 @@ internal sealed class ToolProcess : IAsyncDisposable
     }
 
     /// <summary>Sends a line to the process. Does nothing if the process has ended.</summary>
-    public async Task SayAsync(string line)
+    public async Task WriteLineAsync(string line)
     {
         try
         {
@@ -94,7 +94,7 @@ internal sealed class ToolProcess : IAsyncDisposable
             _process.StandardInput.Close();
             try
             {
-                await Exited.WaitAsync(EndWithin);
+                await Exited.WaitAsync(ExitTimeout);
             }
             catch (TimeoutException)
             {

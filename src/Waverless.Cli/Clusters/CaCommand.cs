@@ -49,7 +49,7 @@ internal static class CaCommand
         {
             Folder,
             Cluster,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var folder = run.Terminal.PathOf(run.Get(Folder));
@@ -63,7 +63,7 @@ internal static class CaCommand
                     );
                 }
 
-                using var authority = Named(run, name => ClusterAuthority.Create(name));
+                using var authority = WithClusterName(run, name => ClusterAuthority.Create(name));
                 await SecretFile.WriteAsync(file, authority.ExportPem(), ct);
                 var certificate = authority.Certificate.ExportCertificatePem();
                 await File.WriteAllTextAsync(
@@ -94,12 +94,12 @@ internal static class CaCommand
             target,
             Cluster,
             valid,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var folder = run.Terminal.PathOf(run.Get(target));
                 using var authority = await OpenAsync(run.Terminal.PathOf(run.Get(Folder)), ct);
-                var identity = Named(
+                var identity = WithClusterName(
                     run,
                     name => authority.Issue(name, new NodeId(run.Get(node)), run.Get(valid))
                 );
@@ -149,7 +149,7 @@ internal static class CaCommand
     /// Calls <paramref name="make"/> with the cluster's name, and reports an invalid name as a
     /// usage error.
     /// </summary>
-    private static T Named<T>(CommandRun run, Func<string, T> make)
+    private static T WithClusterName<T>(CommandRun run, Func<string, T> make)
     {
         try
         {

@@ -21,14 +21,14 @@ internal static class DrainCommand
         )
         {
             node,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var leaving = run.GetOptional(node);
                 run.Output.Note($"Draining node {leaving?.ToString() ?? run.Url.Authority} ...");
                 var query = QueryText.Of(("node", leaving));
                 var answer = await run.Node.PostAsync("cluster/leave", query, null, ct);
-                run.Output.Answer(
+                run.Output.PrintResponse(
                     answer,
                     $"Node {answer.Text("node")} has {answer.Text("state")} the cluster and can be stopped."
                 );

@@ -22,7 +22,7 @@ internal static class JoinTokenCommand
         )
         {
             lifetime,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(("lifetime", run.Get(lifetime)));

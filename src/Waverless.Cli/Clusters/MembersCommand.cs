@@ -16,11 +16,11 @@ internal static class MembersCommand
             "members",
             "Lists the members of the cluster with their addresses and their share of the data",
             "waverless members"
-        ).Does(
+        ).WithAction(
             async (run, ct) =>
             {
                 var answer = await run.Node.GetAsync("cluster/members", QueryText.None, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
             }
         );
 

@@ -14,11 +14,11 @@ internal static class NodesCommand
             "nodes",
             "Lists the nodes with their state, roles, load and memory",
             "waverless nodes"
-        ).Does(
+        ).WithAction(
             async (run, ct) =>
             {
                 var answer = await run.Node.GetAsync("nodes", QueryText.None, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
             }
         );
 
@@ -44,7 +44,7 @@ internal static class NodesCommand
                 Phrases.State(node.Text("state")),
                 string.Join(",", node.List("roles").Select(role => role.ToString())),
                 node.Text("version"),
-                Units.Share(node.Number("cpu")),
+                Units.Percent(node.Number("cpu")),
                 Units.Bytes(node.Number("memoryBytes")),
                 load.Text("active"),
                 load.Text("queued"),

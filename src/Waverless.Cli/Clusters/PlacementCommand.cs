@@ -17,12 +17,12 @@ internal static class PlacementCommand
         )
         {
             ScopeOptions.App,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(("app", run.Get(ScopeOptions.App)));
                 var answer = await run.Node.GetAsync("cluster/placement", query, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
                 if (answer.Number("due") is > 0 and var due)
                 {
                     run.Output.Note($"{due} shards are still being moved.");

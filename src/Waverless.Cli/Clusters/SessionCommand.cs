@@ -15,7 +15,7 @@ internal static class SessionCommand
             "session",
             "Shows which node answers, and your name and role there",
             "waverless session --url http://10.0.0.1:5000"
-        ).Does(
+        ).WithAction(
             async (run, ct) =>
             {
                 var answer = await run.Node.GetAsync("session", QueryText.None, ct);

@@ -33,12 +33,13 @@ internal sealed class CommandRun : IDisposable
     /// <summary>Address of the node.</summary>
     public Uri Url =>
         NodeAddress.Parse(
-            Of(_parsed.GetValue(GlobalOptions.Url), GlobalOptions.UrlVariable)
+            OptionOrVariable(_parsed.GetValue(GlobalOptions.Url), GlobalOptions.UrlVariable)
                 ?? GlobalOptions.DefaultUrl
         );
 
     /// <summary>API key for the node. Null if there is none.</summary>
-    public string? Key => Of(_parsed.GetValue(GlobalOptions.Key), GlobalOptions.KeyVariable);
+    public string? Key =>
+        OptionOrVariable(_parsed.GetValue(GlobalOptions.Key), GlobalOptions.KeyVariable);
 
     public T? Get<T>(Option<T> option) => _parsed.GetValue(option);
 
@@ -49,8 +50,8 @@ internal sealed class CommandRun : IDisposable
 
     public void Dispose() => _node?.Dispose();
 
-    private string? Of(string? option, string variable) =>
+    private string? OptionOrVariable(string? option, string variable) =>
         !string.IsNullOrEmpty(option) ? option
-        : Terminal.Variable(variable) is { Length: > 0 } value ? value
+        : Terminal.GetVariable(variable) is { Length: > 0 } value ? value
         : null;
 }

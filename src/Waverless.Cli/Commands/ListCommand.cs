@@ -34,7 +34,7 @@ internal static class ListCommand
 
         command.Add(PageOptions.Limit);
         command.Add(PageOptions.After);
-        return command.Does(
+        return command.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of([
@@ -45,7 +45,7 @@ internal static class ListCommand
                     ("after", run.Get(PageOptions.After)),
                 ]);
                 var answer = await run.Node.GetAsync(path, query, ct);
-                run.Output.Answer(answer, () => table(answer));
+                run.Output.PrintResponse(answer, () => table(answer));
                 run.NoteNext(answer);
             }
         );

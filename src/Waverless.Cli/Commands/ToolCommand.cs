@@ -6,7 +6,7 @@ namespace Waverless.Cli.Commands;
 /// <summary>A command with examples. It converts exceptions to messages and exit codes.</summary>
 internal sealed class ToolCommand : Command
 {
-    /// <summary>Creates a command without an action. Call <c>Does</c> to set the action.</summary>
+    /// <summary>Creates a command without an action. Call <c>WithAction</c> to set the action.</summary>
     /// <param name="name">Name of the command.</param>
     /// <param name="description">One sentence that describes the command.</param>
     /// <param name="examples">Complete command lines, at least one.</param>
@@ -16,8 +16,8 @@ internal sealed class ToolCommand : Command
     public IReadOnlyList<string> Examples { get; }
 
     /// <summary>Sets the action of a command that succeeds unless it throws.</summary>
-    public ToolCommand Does(Func<CommandRun, CancellationToken, Task> body) =>
-        Does(
+    public ToolCommand WithAction(Func<CommandRun, CancellationToken, Task> body) =>
+        WithAction(
             async (run, ct) =>
             {
                 await body(run, ct);
@@ -26,19 +26,19 @@ internal sealed class ToolCommand : Command
         );
 
     /// <summary>Sets the action of the command.</summary>
-    public ToolCommand Does(Func<CommandRun, CancellationToken, Task<ExitCode>> body)
+    public ToolCommand WithAction(Func<CommandRun, CancellationToken, Task<ExitCode>> body)
     {
         SetAction(
             async (parsed, ct) =>
             {
                 using var run = new CommandRun(parsed);
-                return (int)await EndAsync(run, body, ct);
+                return (int)await ExecuteAsync(run, body, ct);
             }
         );
         return this;
     }
 
-    private static async Task<ExitCode> EndAsync(
+    private static async Task<ExitCode> ExecuteAsync(
         CommandRun run,
         Func<CommandRun, CancellationToken, Task<ExitCode>> body,
         CancellationToken ct

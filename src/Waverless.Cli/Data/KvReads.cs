@@ -19,11 +19,11 @@ internal static class KvReads
             "list",
             "Lists the number and the size of each app's keys",
             "waverless kv list"
-        ).Does(
+        ).WithAction(
             async (run, ct) =>
             {
                 var answer = await run.Node.GetAsync("kv", QueryText.None, ct);
-                run.Output.Answer(answer, () => KvTables.OfApps(answer));
+                run.Output.PrintResponse(answer, () => KvTables.OfApps(answer));
             }
         );
 
@@ -39,11 +39,11 @@ internal static class KvReads
             KvArguments.Partition,
             KeyPages.Limit,
             PageOptions.After,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var answer = await KeyPages.ReadAsync(run, ct);
-                run.Output.Answer(answer, () => KvTables.OfEntries(answer));
+                run.Output.PrintResponse(answer, () => KvTables.OfEntries(answer));
                 run.NoteNext(answer);
             }
         );
@@ -66,7 +66,7 @@ internal static class KvReads
             KvArguments.Key,
             KvArguments.Partition,
             asOf,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(
@@ -90,7 +90,7 @@ internal static class KvReads
         {
             KvArguments.App,
             KvArguments.Prefix,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(("prefix", run.GetOptional(KvArguments.Prefix)));
@@ -118,7 +118,7 @@ internal static class KvReads
             KvArguments.Partition,
             PageOptions.Limit,
             PageOptions.After,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(
@@ -132,7 +132,7 @@ internal static class KvReads
                     query,
                     ct
                 );
-                run.Output.Answer(answer, () => KvTables.OfChanges(answer));
+                run.Output.PrintResponse(answer, () => KvTables.OfChanges(answer));
                 run.NoteNext(answer);
             }
         );
@@ -140,7 +140,7 @@ internal static class KvReads
     private static string? AsOf(CommandRun run, Option<string?> option) =>
         run.Get(option) is { } revision && revision.All(char.IsAsciiDigit)
             ? revision
-            : run.GetMoment(option);
+            : run.GetTimestamp(option);
 
     private static async Task PrintAsync(
         CommandRun run,

@@ -9,7 +9,10 @@ internal static class KvTables
 {
     public static TextTable OfApps(JsonElement answer)
     {
-        var table = new TextTable("App", ">Partitions", ">Keys", ">Size") { Empty = "No apps." };
+        var table = new TextTable("App", ">Partitions", ">Keys", ">Size")
+        {
+            EmptyText = "No apps.",
+        };
         foreach (var app in answer.List("apps"))
         {
             table.Add(
@@ -27,7 +30,7 @@ internal static class KvTables
     {
         var table = new TextTable("Key", ">Size", ">Revision", "Expires", "Value")
         {
-            Empty = "No keys.",
+            EmptyText = "No keys.",
         };
         foreach (var entry in answer.List("entries"))
         {
@@ -49,7 +52,7 @@ internal static class KvTables
     {
         var table = new TextTable(">Revision", "Time", "Change", ">Size", "By", "Started")
         {
-            Empty = "The change log contains no changes to this key.",
+            EmptyText = "The change log contains no changes to this key.",
         };
         foreach (var change in answer.List("changes"))
         {

@@ -40,7 +40,7 @@ internal static class KvWrites
             ttl,
             IfRevision,
             KvArguments.Partition,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 using var body =
@@ -71,7 +71,7 @@ internal static class KvWrites
             IfRevision,
             Past,
             KvArguments.Partition,
-        }.Does(
+        }.WithAction(
             (run, ct) =>
             {
                 var query = QueryText.Of(
@@ -100,7 +100,7 @@ internal static class KvWrites
             KvArguments.Key,
             revision,
             KvArguments.Partition,
-        }.Does(
+        }.WithAction(
             (run, ct) =>
             {
                 var query = QueryText.Of(
@@ -122,13 +122,13 @@ internal static class KvWrites
         CancellationToken ct
     )
     {
-        var answer = await run.Node.JsonAsync(
+        var answer = await run.Node.SendJsonAsync(
             method,
             KvArguments.PathOf(run, path),
             query,
             body,
             ct
         );
-        run.Output.Answer(answer, $"revision {answer.Text("revision")}");
+        run.Output.PrintResponse(answer, $"revision {answer.Text("revision")}");
     }
 }

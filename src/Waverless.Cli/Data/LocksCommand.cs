@@ -26,7 +26,7 @@ internal static class LocksCommand
     {
         var table = new TextTable("App", "Key", "Mode", ">Holders", ">Waiting", "Expires", ">Node")
         {
-            Empty = "No locks are held.",
+            EmptyText = "No locks are held.",
         };
         foreach (var held in answer.List("locks"))
         {

@@ -11,7 +11,7 @@ namespace Waverless.Cli.Dev;
 internal static class DevCommand
 {
     private const int NodesMax = 9;
-    private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(60);
+    private static readonly TimeSpan DebounceDelay = TimeSpan.FromMilliseconds(60);
 
     private static readonly Argument<string> Folder = new("folder")
     {
@@ -45,7 +45,7 @@ internal static class DevCommand
             Folder,
             Nodes,
             Data,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {
@@ -82,8 +82,8 @@ internal static class DevCommand
         using var watcher = new AppWatcher(root, folders, changes);
         await reloader.ReloadAsync(folders.Find(), ct);
         await nodes.ServeAsync(ct);
-        live.Show();
-        DevGreeting.Print(run.Output, nodes.Url, reloader.Served);
+        live.Flush();
+        DevBanner.Print(run.Output, nodes.Url, reloader.Served);
         if (nodes is DevCluster cluster)
         {
             // Not awaited, because reading from a terminal cannot be cancelled.
@@ -94,7 +94,7 @@ internal static class DevCommand
         {
             while (true)
             {
-                var changed = await changes.TakeAsync(Quiet, run.Terminal.Time, ct);
+                var changed = await changes.TakeAsync(DebounceDelay, run.Terminal.Time, ct);
                 _ = reloader.ReloadAsync(changed, ct);
             }
         }

@@ -34,7 +34,7 @@ internal static class CheckReport
 
             foreach (var node in nodes?.List("silent") ?? [])
             {
-                WriteSilent(json, node);
+                WriteUnresponsive(json, node);
             }
 
             json.WriteEndArray();
@@ -46,14 +46,14 @@ internal static class CheckReport
     }
 
     /// <summary>Adds a failed check for a node that does not answer.</summary>
-    private static void WriteSilent(Utf8JsonWriter json, JsonElement node)
+    private static void WriteUnresponsive(Utf8JsonWriter json, JsonElement node)
     {
         json.WriteStartObject();
         json.WritePropertyName("node");
         node.WriteTo(json);
-        new Finding("answers", Standing.Problem, "The node is not responding.")
+        new Finding("answers", FindingStatus.Problem, "The node is not responding.")
         {
-            Means = "Its data is unavailable, and its waiting events are not processed.",
+            Impact = "Its data is unavailable, and its waiting events are not processed.",
             Fix = "Start the node, or check its log and the network between the nodes.",
         }.Write(json);
         json.WriteEndObject();

@@ -15,7 +15,7 @@ internal static class DoctorCommand
     /// <summary>
     /// Time limit for the checks of all nodes, which include a test of their disks.
     /// </summary>
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromSeconds(2);
 
@@ -42,7 +42,7 @@ internal static class DoctorCommand
         {
             Data,
             Bundle,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {
@@ -51,10 +51,10 @@ internal static class DoctorCommand
         var (isThere, nodes) = (false, default(JsonElement?));
         try
         {
-            here.Add(await run.WithinAsync(AnswerWithin, end => CompareClockAsync(run, end), ct));
+            here.Add(await run.WithinAsync(CheckTimeout, end => CompareClockAsync(run, end), ct));
             isThere = true;
             nodes = await run.WithinAsync(
-                AnswerWithin,
+                CheckTimeout,
                 end => run.Node.GetAsync("doctor", QueryText.None, end),
                 ct
             );
@@ -65,7 +65,7 @@ internal static class DoctorCommand
         }
         catch (ToolException e)
         {
-            here.Add(new("node", Standing.Problem, e.Message) { Fix = e.Hint });
+            here.Add(new("node", FindingStatus.Problem, e.Message) { Fix = e.Hint });
         }
 
         if (nodes is { } told && run.Url.IsLoopback)
@@ -84,7 +84,7 @@ internal static class DoctorCommand
             run.Output.Note($"Wrote {path}. Check its content before you share it.");
         }
 
-        run.Output.Answer(report, () => CheckReport.TableOf(report));
+        run.Output.PrintResponse(report, () => CheckReport.TableOf(report));
         if (!run.Output.IsJson)
         {
             CheckReport.Explain(run.Output, report);
@@ -102,10 +102,10 @@ internal static class DoctorCommand
         var found =
             $"differs from the node's clock by {Units.Duration(ahead.Duration().TotalMilliseconds)}";
         return ahead.Duration() < ClockDifferenceMax
-            ? new Finding("own clock", Standing.Ok, found)
-            : new Finding("own clock", Standing.Warning, found)
+            ? new Finding("own clock", FindingStatus.Ok, found)
+            : new Finding("own clock", FindingStatus.Warning, found)
             {
-                Means = "Times shown by the node do not match the clock of this machine.",
+                Impact = "Times shown by the node do not match the clock of this machine.",
                 Fix = "Synchronize both machines with a time server.",
             };
     }

@@ -28,51 +28,57 @@ internal static class LocalChecks
     /// <param name="folder">Data folder of a node, or another folder on the same disk.</param>
     public static IEnumerable<Finding> Find(Terminal terminal, string folder) =>
         [
-            MachineChecks.Runtime(),
-            MachineChecks.Quic(),
-            MachineChecks.Criu(),
-            Crac(terminal),
-            Groups(),
-            MachineChecks.Flush(folder, terminal.Time),
+            MachineChecks.CheckRuntime(),
+            MachineChecks.CheckQuic(),
+            MachineChecks.CheckCriu(),
+            CheckCrac(terminal),
+            CheckCgroups(),
+            MachineChecks.CheckFlush(folder, terminal.Time),
             .. Languages.Select(language =>
-                Language(terminal, language.Program, language.Artifact)
+                CheckLanguage(terminal, language.Program, language.Artifact)
             ),
         ];
 
-    private static Finding Crac(Terminal terminal)
+    private static Finding CheckCrac(Terminal terminal)
     {
-        var home = terminal.Variable("JAVA_HOME") is { Length: > 0 } set
+        var home = terminal.GetVariable("JAVA_HOME") is { Length: > 0 } set
             ? set
-            : Path.GetDirectoryName(Path.GetDirectoryName(Target(terminal.FindProgram("java"))));
+            : Path.GetDirectoryName(
+                Path.GetDirectoryName(ResolveLink(terminal.FindProgram("java")))
+            );
         var isThere = home is not null && File.Exists(Path.Combine(home, "lib", CracProgram));
         return new Finding(
             "crac",
-            Standing.Unavailable,
+            FindingStatus.Unavailable,
             isThere ? $"The JDK in {home} supports CRaC." : "No JDK with CRaC was found."
         )
         {
-            Means = "Waverless creates checkpoints with CRIU and does not use CRaC.",
+            Impact = "Waverless creates checkpoints with CRIU and does not use CRaC.",
         };
     }
 
-    private static Finding Groups() =>
+    private static Finding CheckCgroups() =>
         File.Exists(ControlGroups)
-            ? new Finding("control groups", Standing.Ok, "cgroup v2 is available.")
-            : new Finding("control groups", Standing.Unavailable, "cgroup v2 is not available.")
+            ? new Finding("control groups", FindingStatus.Ok, "cgroup v2 is available.")
+            : new Finding(
+                "control groups",
+                FindingStatus.Unavailable,
+                "cgroup v2 is not available."
+            )
             {
-                Means = "Apps that run as processes have no limits on memory and thread count.",
+                Impact = "Apps that run as processes have no limits on memory and thread count.",
                 Fix = "On Linux, boot with systemd.unified_cgroup_hierarchy=1.",
             };
 
-    private static Finding Language(Terminal terminal, string program, string artifact) =>
+    private static Finding CheckLanguage(Terminal terminal, string program, string artifact) =>
         terminal.FindProgram(program) is { } path
-            ? new Finding(program, Standing.Ok, path)
-            : new Finding(program, Standing.Unavailable, "Not found in the PATH.")
+            ? new Finding(program, FindingStatus.Ok, path)
+            : new Finding(program, FindingStatus.Unavailable, "Not found in the PATH.")
             {
-                Means = $"Apps with an {artifact} cannot run here.",
+                Impact = $"Apps with an {artifact} cannot run here.",
             };
 
-    private static string? Target(string? link) =>
+    private static string? ResolveLink(string? link) =>
         link is null
             ? null
             : File.ResolveLinkTarget(link, returnFinalTarget: true)?.FullName ?? link;

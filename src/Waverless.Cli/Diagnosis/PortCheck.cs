@@ -11,7 +11,7 @@ internal static class PortCheck
     {
         if (!url.IsLoopback)
         {
-            return new Finding("node", Standing.Problem, why.Message) { Fix = why.Hint };
+            return new Finding("node", FindingStatus.Problem, why.Message) { Fix = why.Hint };
         }
 
         try
@@ -23,18 +23,18 @@ internal static class PortCheck
         {
             return new Finding(
                 "port",
-                Standing.Problem,
+                FindingStatus.Problem,
                 $"Port {url.Port} is in use, but no node answers there."
             )
             {
-                Means = "A node cannot listen on this port.",
+                Impact = "A node cannot listen on this port.",
                 Fix = "Stop the other program, or use another port for the node.",
             };
         }
 
         return new Finding(
             "port",
-            Standing.Ok,
+            FindingStatus.Ok,
             $"Port {url.Port} is free. No node is running there."
         );
     }

@@ -26,7 +26,7 @@ internal sealed partial class SecretRedactor(string? key)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public string Clean(string json)
+    public string Redact(string json)
     {
         using var read = JsonDocument.Parse(json);
         using var clean = new MemoryStream();
@@ -72,7 +72,7 @@ internal sealed partial class SecretRedactor(string? key)
                 writer.WriteEndArray();
                 break;
             case JsonValueKind.String:
-                writer.WriteStringValue(CleanText(json.GetString()!));
+                writer.WriteStringValue(RedactText(json.GetString()!));
                 break;
             default:
                 json.WriteTo(writer);
@@ -80,7 +80,7 @@ internal sealed partial class SecretRedactor(string? key)
         }
     }
 
-    private string CleanText(string text)
+    private string RedactText(string text)
     {
         var clean = PrivateKey().Replace(text, Mark);
         clean = Named().Replace(clean, $"$1{Mark}");

@@ -48,7 +48,7 @@ internal static class SupportBundle
         await using var file = File.Create(path);
         using var zip = new ZipArchive(file, ZipArchiveMode.Create);
         var secrets = new SecretRedactor(run?.Key);
-        await AddAsync(zip, "doctor", secrets.Clean(report.GetRawText()), ct);
+        await AddAsync(zip, "doctor", secrets.Redact(report.GetRawText()), ct);
         if (run is null)
         {
             return;
@@ -68,7 +68,7 @@ internal static class SupportBundle
                 text = JsonSerializer.Serialize(e.Message, SupportJson.Default.String);
             }
 
-            await AddAsync(zip, name, secrets.Clean(text), ct);
+            await AddAsync(zip, name, secrets.Redact(text), ct);
         }
     }
 

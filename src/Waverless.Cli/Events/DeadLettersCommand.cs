@@ -47,13 +47,13 @@ internal static class DeadLettersCommand
             PageOptions.After,
         };
         DeadLetterFilter.AddTo(command);
-        return command.Does(
+        return command.WithAction(
             async (run, ct) =>
             {
                 var limit = run.Get(PageOptions.Limit);
                 var query = DeadLetterFilter.Read(run, limit, run.Get(PageOptions.After));
                 var answer = await run.Node.GetAsync(Path, query, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
                 run.NoteNext(answer);
             }
         );
@@ -69,7 +69,7 @@ internal static class DeadLettersCommand
         )
         {
             id,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var path = $"{Path}/{Uri.EscapeDataString(run.Get(id))}";
@@ -94,7 +94,7 @@ internal static class DeadLettersCommand
         };
         var command = new ToolCommand(verb, description, example) { id };
         DeadLetterFilter.AddTo(command);
-        return command.Does(
+        return command.WithAction(
             async (run, ct) =>
             {
                 var query = DeadLetterFilter.Read(run);
@@ -102,7 +102,7 @@ internal static class DeadLettersCommand
                     ? await ChangeOneAsync(run.Node, verb, one, ct)
                     : await run.Node.PostAsync($"{Path}/{verb}", query, null, ct);
                 var done = verb == "replay" ? "replayed" : "dropped";
-                run.Output.Answer(answer, $"{answer.Text(done)} {done}");
+                run.Output.PrintResponse(answer, $"{answer.Text(done)} {done}");
             }
         );
     }
@@ -117,14 +117,14 @@ internal static class DeadLettersCommand
         var path = $"{Path}/{Uri.EscapeDataString(id)}";
         return verb == "replay"
             ? node.PostAsync(path + "/replay", QueryText.None, null, ct)
-            : node.JsonAsync(HttpMethod.Delete, path, QueryText.None, null, ct);
+            : node.SendJsonAsync(HttpMethod.Delete, path, QueryText.None, null, ct);
     }
 
     private static TextTable TableOf(JsonElement answer)
     {
         var table = new TextTable("Id", "Function", "Key", "Error", ">Attempts", "Failed", "Reason")
         {
-            Empty = "No dead letters.",
+            EmptyText = "No dead letters.",
         };
         foreach (var letter in answer.List("deadLetters"))
         {
@@ -159,7 +159,10 @@ internal static class DeadLettersCommand
             "payload",
             "payloadBase64"
         );
-        var errors = new TextTable(">Attempt", "At", "Error", "Reason") { Empty = "No errors." };
+        var errors = new TextTable(">Attempt", "At", "Error", "Reason")
+        {
+            EmptyText = "No errors.",
+        };
         foreach (var error in letter.List("errors"))
         {
             errors.Add(

@@ -45,7 +45,7 @@ internal static class JobsCommand
         )
         {
             id,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var job = await run.Node.GetAsync(PathOf(run.Get(id)), QueryText.None, ct);
@@ -88,18 +88,18 @@ internal static class JobsCommand
         )
         {
             id,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var path = PathOf(run.Get(id));
-                var answer = await run.Node.JsonAsync(
+                var answer = await run.Node.SendJsonAsync(
                     HttpMethod.Delete,
                     path,
                     QueryText.None,
                     null,
                     ct
                 );
-                run.Output.Answer(
+                run.Output.PrintResponse(
                     answer,
                     answer.Flag("cancelled") ? "cancelled" : "the job had already ended"
                 );
@@ -121,7 +121,7 @@ internal static class JobsCommand
             "Note"
         )
         {
-            Empty = "No jobs.",
+            EmptyText = "No jobs.",
         };
         foreach (var job in answer.List("jobs"))
         {

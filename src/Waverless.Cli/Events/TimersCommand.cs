@@ -23,7 +23,7 @@ internal static class TimersCommand
     {
         var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name")
         {
-            Empty = "No timers.",
+            EmptyText = "No timers.",
         };
         foreach (var timer in answer.List("timers"))
         {

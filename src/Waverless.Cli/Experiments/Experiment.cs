@@ -4,8 +4,8 @@ namespace Waverless.Cli.Experiments;
 /// <param name="Workload">Name of the workload in the results.</param>
 /// <param name="Load">Kind of load: low, high, or one call at a time.</param>
 /// <param name="Target">Path of the function, with a query.</param>
-/// <param name="Answer">Text that a correct response contains.</param>
-internal sealed record Experiment(string Workload, string Load, string Target, string Answer)
+/// <param name="ExpectedText">Text that a correct response contains.</param>
+internal sealed record Experiment(string Workload, string Load, string Target, string ExpectedText)
 {
     public const string Low = "low";
     public const string High = "high";

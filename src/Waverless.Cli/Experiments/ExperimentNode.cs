@@ -63,7 +63,7 @@ internal sealed class ExperimentNode : IAsyncDisposable
         {
             Body = experiment.Body,
         };
-        await CheckAsync(call, experiment.Answer, ct);
+        await CheckAsync(call, experiment.ExpectedText, ct);
         using var target = new HttpTarget(call);
         var usage = ProcessUsage.IsSupported ? new ProcessUsage(_node.ProcessId) : null;
         var outcome = await new LoadRun(target, usage, _time).RunAsync(
@@ -71,11 +71,11 @@ internal sealed class ExperimentNode : IAsyncDisposable
             {
                 PerSecond = experiment.PerSecond,
                 Callers = experiment.Callers,
-                Before = experiment.IsCold ? CoolAsync : null,
+                BeforeCall = experiment.IsCold ? CoolAsync : null,
                 // Cold starts need no warm-up. Each one can take as long as thousands of warm
                 // calls.
                 WarmUp = experiment.IsCold ? TimeSpan.Zero : load.WarmUp,
-                Length = experiment.IsCold ? load.WarmUp + load.Length : load.Length,
+                Duration = experiment.IsCold ? load.WarmUp + load.Duration : load.Duration,
             },
             ct
         );
@@ -91,7 +91,7 @@ internal sealed class ExperimentNode : IAsyncDisposable
         var name = $"{experiment.Workload}, {runtime}, {start}, {experiment.Load}";
         return RunSummary.Of(name, labels, outcome);
 
-        Task CoolAsync() => _node.OrderAsync($"{ChildNode.Trim} {experiment.App}", ct);
+        Task CoolAsync() => _node.SendCommandAsync($"{ChildNode.Trim} {experiment.App}", ct);
     }
 
     public async ValueTask DisposeAsync()

@@ -20,8 +20,8 @@ internal static class ExperimentPlan
         var (hello, words, chain) = kind switch
         {
             FunctionKind.Wasm => ("fn2/fn2", "word_count/split_file", "longchain/chain_begin"),
-            FunctionKind.Delegate => Own(DelegateWorkloads.App),
-            _ => Own(ProcessWorkloads.App),
+            FunctionKind.Delegate => TargetsOf(DelegateWorkloads.App),
+            _ => TargetsOf(ProcessWorkloads.App),
         };
         var low = new Experiment(Hello, Experiment.Low, hello, Hello) { PerSecond = LowRate };
         var chained = $"\"invocations\":{LongChain.Length + 1},\"failures\":0";
@@ -49,6 +49,6 @@ internal static class ExperimentPlan
             : [.. warm, low with { Load = Experiment.OneByOne, PerSecond = null, IsCold = true }];
     }
 
-    private static (string Hello, string Words, string Chain) Own(string app) =>
+    private static (string Hello, string Words, string Chain) TargetsOf(string app) =>
         ($"{app}/hello", $"{app}/split", $"{app}/chain_begin");
 }

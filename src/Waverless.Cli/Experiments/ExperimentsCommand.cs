@@ -15,30 +15,30 @@ namespace Waverless.Cli.Experiments;
 /// </summary>
 internal static class ExperimentsCommand
 {
-    private static readonly LoadSettings Whole = new()
+    private static readonly LoadSettings Full = new()
     {
         WarmUp = TimeSpan.FromSeconds(3),
-        Length = TimeSpan.FromSeconds(15),
+        Duration = TimeSpan.FromSeconds(15),
     };
 
     private static readonly LoadSettings Short = new()
     {
         WarmUp = TimeSpan.FromSeconds(1),
-        Length = TimeSpan.FromSeconds(2),
+        Duration = TimeSpan.FromSeconds(2),
     };
 
     // Runs in the cluster experiment are shorter, because there are twelve of them and the cluster is
     // warmed up before the first run.
-    private static readonly LoadSettings WholeInCluster = new()
+    private static readonly LoadSettings FullInCluster = new()
     {
         WarmUp = TimeSpan.FromSeconds(0.5),
-        Length = TimeSpan.FromSeconds(7),
+        Duration = TimeSpan.FromSeconds(7),
     };
 
     private static readonly LoadSettings ShortInCluster = new()
     {
         WarmUp = TimeSpan.FromSeconds(0.2),
-        Length = TimeSpan.FromSeconds(1),
+        Duration = TimeSpan.FromSeconds(1),
     };
 
     private static readonly Option<bool> Quick = new("--quick")
@@ -82,12 +82,12 @@ internal static class ExperimentsCommand
             command.Add(option);
         }
 
-        return command.Does(RunAsync);
+        return command.WithAction(RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
     {
-        var (time, load) = (run.Terminal.Time, run.Get(Quick) ? Short : Whole);
+        var (time, load) = (run.Terminal.Time, run.Get(Quick) ? Short : Full);
         var cluster = new ClusterOptions(run);
         var parts = PartsOf(run, cluster);
         if (run.Get(Out) is { } planned)
@@ -122,7 +122,7 @@ internal static class ExperimentsCommand
 
         if (network is not null)
         {
-            var each = run.Get(Quick) ? ShortInCluster : WholeInCluster;
+            var each = run.Get(Quick) ? ShortInCluster : FullInCluster;
             runs.AddRange(await notes.RunClusterAsync(network, cluster.Schedulers, each, ct));
         }
 
@@ -196,7 +196,7 @@ internal static class ExperimentsCommand
                 using var progress = new ProgressLine(
                     run.Terminal,
                     name,
-                    load.WarmUp + load.Length
+                    load.WarmUp + load.Duration
                 );
                 runs.Add(await node.RunAsync(experiment, load, ct));
             }

@@ -17,5 +17,5 @@ internal static class WorkloadsCommand
         )
         {
             Hidden = true,
-        }.Does((_, ct) => ProcessWorkloads.RunAsync(ct));
+        }.WithAction((_, ct) => ProcessWorkloads.RunAsync(ct));
 }

@@ -27,7 +27,7 @@ internal static class HistoryCommand
             PageOptions.After,
         };
         HistoryFilter.AddTo(command);
-        return command.Does(
+        return command.WithAction(
             (run, ct) =>
                 run.GetOptional(id) is { } one ? ShowAsync(run, one, ct) : ListAsync(run, ct)
         );
@@ -37,7 +37,7 @@ internal static class HistoryCommand
     {
         var query = HistoryFilter.Read(run, run.Get(PageOptions.After));
         var answer = await run.Node.GetAsync("invocations", query, ct);
-        run.Output.Answer(answer, () => TableOf(answer));
+        run.Output.PrintResponse(answer, () => TableOf(answer));
         run.NoteNext(answer);
     }
 
@@ -98,7 +98,7 @@ internal static class HistoryCommand
             "Error"
         )
         {
-            Empty = "No matching invocations.",
+            EmptyText = "No matching invocations.",
         };
         foreach (var entry in answer.List("invocations"))
         {

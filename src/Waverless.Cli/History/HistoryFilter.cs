@@ -30,8 +30,11 @@ internal static class HistoryFilter
         HelpName = "TEXT",
     };
 
-    private static readonly Option<string?> Since = Moments.Option("--since", "The earliest time");
-    private static readonly Option<string?> Until = Moments.Option("--until", "The latest time");
+    private static readonly Option<string?> Since = Timestamps.Option(
+        "--since",
+        "The earliest time"
+    );
+    private static readonly Option<string?> Until = Timestamps.Option("--until", "The latest time");
 
     public static void AddTo(Command command)
     {
@@ -64,8 +67,8 @@ internal static class HistoryFilter
             ("trigger", run.Get(Trigger)),
             ("minMs", run.Get(SlowerThan)?.TotalMilliseconds),
             ("key", run.Get(Key)),
-            ("since", run.GetMoment(Since)),
-            ("until", run.GetMoment(Until)),
+            ("since", run.GetTimestamp(Since)),
+            ("until", run.GetTimestamp(Until)),
             ("text", run.Get(ScopeOptions.Text)),
             ("node", run.Get(ScopeOptions.Node)),
             ("limit", run.Get(PageOptions.Limit)),

@@ -21,7 +21,10 @@ internal static class LogsCommand
         HelpName = "LEVEL",
     };
 
-    private static readonly Option<string?> Since = Moments.Option("--since", "The earliest time");
+    private static readonly Option<string?> Since = Timestamps.Option(
+        "--since",
+        "The earliest time"
+    );
 
     public static Command Create() =>
         new ToolCommand(
@@ -39,7 +42,7 @@ internal static class LogsCommand
             ScopeOptions.Text,
             Since,
             PageOptions.Limit,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static async Task RunAsync(CommandRun run, CancellationToken ct)
     {
@@ -62,7 +65,7 @@ internal static class LogsCommand
             shown.Add(KeyOf(line));
         }
 
-        run.Output.NoteSilent(answer);
+        run.Output.NoteUnresponsive(answer);
         if (events is null)
         {
             if (shown.Count == 0)
@@ -91,7 +94,7 @@ internal static class LogsCommand
             ("level", run.Get(Level)),
             ("node", run.Get(ScopeOptions.Node)),
             ("text", run.Get(ScopeOptions.Text)),
-            ("since", run.GetMoment(Since)),
+            ("since", run.GetTimestamp(Since)),
             ("limit", limit)
         );
 }

@@ -37,7 +37,7 @@ internal static class ReplayCommand
             InputOption.File,
         };
         HistoryFilter.AddTo(command);
-        return command.Does(
+        return command.WithAction(
             (run, ct) =>
                 run.GetOptional(Id) is { } one ? ReplayAsync(run, one, ct) : ReplayAllAsync(run, ct)
         );
@@ -79,7 +79,7 @@ internal static class ReplayCommand
 
         var answer = await run.Node.PostAsync("invocations/replay", filters, null, ct);
         var failed = answer.Number("failed") ?? 0;
-        run.Output.Answer(
+        run.Output.PrintResponse(
             answer,
             $"{answer.Text("replayed")} replayed, ",
             new($"{failed} failed", failed > 0 ? Tone.Bad : Tone.Plain),
@@ -101,7 +101,7 @@ internal static class ReplayCommand
 
         var effects = new TextTable("Action", "To", "What")
         {
-            Empty = "Nothing would be written or sent.",
+            EmptyText = "Nothing would be written or sent.",
         };
         foreach (var write in answer.List("writes"))
         {

@@ -31,7 +31,7 @@ internal static class TraceCommand
         {
             trace,
             ScopeOptions.App,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 if (run.GetOptional(trace) is not { } id)
@@ -42,7 +42,7 @@ internal static class TraceCommand
 
                 var path = "traces/" + Uri.EscapeDataString(id);
                 var answer = await run.Node.GetAsync(path, QueryText.None, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
             }
         );
     }
@@ -51,7 +51,7 @@ internal static class TraceCommand
     {
         var query = QueryText.Of(("app", run.Get(ScopeOptions.App)), ("limit", InvocationsRead));
         var answer = await run.Node.GetAsync("invocations", query, ct);
-        run.Output.Answer(answer, () => TraceList.Of(answer));
+        run.Output.PrintResponse(answer, () => TraceList.Of(answer));
     }
 
     private static TextTable TableOf(JsonElement answer)
@@ -66,7 +66,7 @@ internal static class TraceCommand
             ">Node"
         )
         {
-            Empty = "There are no invocations with this trace id.",
+            EmptyText = "There are no invocations with this trace id.",
         };
         var spans = answer.List("spans").ToList();
         var whole = spans.Select(End).DefaultIfEmpty().Max();

@@ -12,7 +12,7 @@ internal static class TraceList
     {
         var table = new TextTable("Trace", "Started", "First function", ">Invocations", ">Failed")
         {
-            Empty = "No matching traces.",
+            EmptyText = "No matching traces.",
         };
         var traces = answer
             .List("invocations")

@@ -19,7 +19,7 @@ internal static class EventsCommand
             "events",
             "Prints failures, dead letters, deployments and node changes as they happen, until Ctrl+C",
             "waverless events"
-        ).Does(
+        ).WithAction(
             async (run, ct) =>
             {
                 using var events = await run.Node.ListenAsync("events/stream", QueryText.None, ct);

@@ -26,7 +26,7 @@ internal static class SeriesCommand
             ScopeOptions.App,
             ScopeOptions.Function,
             ScopeOptions.Node,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(
@@ -36,7 +36,7 @@ internal static class SeriesCommand
                     ("node", run.Get(ScopeOptions.Node))
                 );
                 var answer = await run.Node.GetAsync("overview/series", query, ct);
-                run.Output.Answer(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, () => TableOf(answer));
             }
         );
     }
@@ -55,7 +55,7 @@ internal static class SeriesCommand
             ">Memory"
         )
         {
-            Empty = "There is no data for this period.",
+            EmptyText = "There is no data for this period.",
         };
         foreach (var point in answer.List("points"))
         {
@@ -67,7 +67,7 @@ internal static class SeriesCommand
                 Units.Duration(point.Number("p50Ms")),
                 Units.Duration(point.Number("p95Ms")),
                 Units.Duration(point.Number("p99Ms")),
-                Units.Share(point.Number("cpu")),
+                Units.Percent(point.Number("cpu")),
                 Units.Bytes(point.Number("memoryBytes"))
             );
         }

@@ -31,7 +31,7 @@ internal static class TopCommand
         {
             Interval,
             Count,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static async Task RunAsync(CommandRun run, CancellationToken ct)
     {

@@ -10,20 +10,20 @@ namespace Waverless.Cli.Live;
 /// </summary>
 internal static class WaitCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// Minimum timeout of one request. The node gets this long to respond, even if the command has
     /// less time left.
     /// </summary>
-    private static readonly TimeSpan ShortestLook = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinRequestTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Maximum time to wait for one response. After this time, the request is sent again.
     /// </summary>
-    private static readonly TimeSpan LongestLook = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxRequestTimeout = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan LongestDefault = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(1);
 
     private static readonly Argument<string> Until = CreateUntil();
 
@@ -42,7 +42,7 @@ internal static class WaitCommand
         {
             Until,
             Timeout,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static Argument<string> CreateUntil()
     {
@@ -58,10 +58,10 @@ internal static class WaitCommand
     {
         var time = run.Terminal.Time;
         var began = time.GetTimestamp();
-        var longest = run.Get(Timeout) ?? LongestDefault;
+        var longest = run.Get(Timeout) ?? DefaultTimeout;
         while (true)
         {
-            var obstacle = await FindObstacleAsync(run, longest - time.GetElapsedTime(began), ct);
+            var obstacle = await FindWaitReasonAsync(run, longest - time.GetElapsedTime(began), ct);
             if (obstacle is null)
             {
                 return;
@@ -76,14 +76,14 @@ internal static class WaitCommand
                 );
             }
 
-            await Task.Delay(Pause, time, ct);
+            await Task.Delay(PollInterval, time, ct);
         }
     }
 
     /// <summary>
     /// Sends one request to the node. Returns the reason to keep waiting, or null if there is none.
     /// </summary>
-    private static async Task<string?> FindObstacleAsync(
+    private static async Task<string?> FindWaitReasonAsync(
         CommandRun run,
         TimeSpan left,
         CancellationToken ct
@@ -92,8 +92,8 @@ internal static class WaitCommand
         try
         {
             return await run.WithinAsync(
-                left < ShortestLook ? ShortestLook
-                    : left > LongestLook ? LongestLook
+                left < MinRequestTimeout ? MinRequestTimeout
+                    : left > MaxRequestTimeout ? MaxRequestTimeout
                     : left,
                 end =>
                     run.Get(Until) == "ready"

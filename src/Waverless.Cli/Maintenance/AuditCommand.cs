@@ -24,7 +24,7 @@ internal static class AuditCommand
     {
         var table = new TextTable("Time", "Who", "From", "Action", "Target", ">Status")
         {
-            Empty = "No changes.",
+            EmptyText = "No changes.",
         };
         foreach (var entry in answer.List("entries"))
         {

@@ -23,12 +23,12 @@ internal static class BackupCommand
         )
         {
             name,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var query = QueryText.Of(("name", run.GetOptional(name)));
                 var answer = await run.Node.PostAsync("backups", query, null, ct);
-                run.Output.Answer(
+                run.Output.PrintResponse(
                     answer,
                     new(answer.Text("folder"), Tone.Good),
                     $": {Units.Count(answer.Number("files"), "file")}, {Units.Bytes(answer.Number("bytes"))}"

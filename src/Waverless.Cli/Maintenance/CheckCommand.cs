@@ -13,12 +13,12 @@ internal static class CheckCommand
             "check",
             "Checks the integrity of a node's store by reading all of its data",
             "waverless check"
-        ).Does(
+        ).WithAction(
             async (run, ct) =>
             {
                 var answer = await run.Node.PostAsync("integrity-check", QueryText.None, null, ct);
                 var isSound = answer.Flag("sound");
-                run.Output.Answer(
+                run.Output.PrintResponse(
                     answer,
                     isSound
                         ? new("sound", Tone.Good)

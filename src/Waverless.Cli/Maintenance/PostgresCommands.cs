@@ -29,7 +29,7 @@ internal static class PostgresCommands
         {
             data,
             database,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var folder = run.Terminal.PathOf(run.Get(data));
@@ -57,7 +57,7 @@ internal static class PostgresCommands
         {
             database,
             data,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var folder = run.Terminal.PathOf(run.Get(data));

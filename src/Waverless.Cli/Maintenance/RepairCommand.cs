@@ -42,7 +42,7 @@ internal static class RepairCommand
             data,
             yes,
             anew,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var folder = run.Terminal.PathOf(run.Get(data));

@@ -24,7 +24,7 @@ internal static class RestoreCommand
         {
             backup,
             data,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var from = run.Terminal.PathOf(run.Get(backup));

@@ -40,17 +40,17 @@ internal static class TriggersCommand
         HttpMethod method,
         string path
     ) =>
-        new ToolCommand(name, description, $"waverless triggers {name}") { Node }.Does(
+        new ToolCommand(name, description, $"waverless triggers {name}") { Node }.WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.JsonAsync(
+                var answer = await run.Node.SendJsonAsync(
                     method,
                     "triggers" + path,
                     QueryText.Of(("node", run.Get(Node))),
                     null,
                     ct
                 );
-                run.Output.Answer(answer, StateOf(answer));
+                run.Output.PrintResponse(answer, StateOf(answer));
             }
         );
 

@@ -24,7 +24,7 @@ internal static class NewCommand
         {
             Language,
             Folder,
-        }.Does(RunAsync);
+        }.WithAction(RunAsync);
 
     private static Argument<string> CreateLanguage()
     {
@@ -60,12 +60,12 @@ internal static class NewCommand
 
         var files = await template.WriteAsync(folder, ct);
         var shown = Path.TrimEndingDirectorySeparator(typed);
-        Print(run.Output, template, shown, files, Next(template, shown, app).ToList());
+        Print(run.Output, template, shown, files, NextCommands(template, shown, app).ToList());
         await NoteMissingAsync(run, template, ct);
     }
 
     /// <summary>Returns the shell commands that build, deploy and call the app.</summary>
-    private static IEnumerable<string> Next(AppTemplate template, string folder, string app)
+    private static IEnumerable<string> NextCommands(AppTemplate template, string folder, string app)
     {
         string Placed(string text) =>
             text.Replace(AppTemplate.Name, folder, StringComparison.Ordinal);

@@ -12,7 +12,7 @@ internal sealed class NodeClient : IDisposable
     /// <summary>Common prefix of the paths in the management API.</summary>
     public const string Api = "_waverless/api/v1/";
 
-    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
     private readonly HttpClient _http;
 
     /// <summary>Creates a client without connecting to the node.</summary>
@@ -36,7 +36,7 @@ internal sealed class NodeClient : IDisposable
                 UseProxy = false,
                 AllowAutoRedirect = false,
                 UseCookies = false,
-                ConnectTimeout = ConnectWithin,
+                ConnectTimeout = ConnectTimeout,
             }
         )
         {
@@ -61,7 +61,7 @@ internal sealed class NodeClient : IDisposable
     /// <param name="ct">Cancels the request.</param>
     /// <exception cref="ToolException">The node is unreachable or returned an error.</exception>
     public Task<JsonElement> GetAsync(string path, QueryText query, CancellationToken ct) =>
-        JsonAsync(HttpMethod.Get, path, query, null, ct);
+        SendJsonAsync(HttpMethod.Get, path, query, null, ct);
 
     /// <summary>Sends a POST request to the management API and returns the response.</summary>
     /// <exception cref="ToolException">The node is unreachable or returned an error.</exception>
@@ -70,11 +70,11 @@ internal sealed class NodeClient : IDisposable
         QueryText query,
         HttpContent? body,
         CancellationToken ct
-    ) => JsonAsync(HttpMethod.Post, path, query, body, ct);
+    ) => SendJsonAsync(HttpMethod.Post, path, query, body, ct);
 
     /// <summary>Sends a request to the management API and returns the response.</summary>
     /// <exception cref="ToolException">The node is unreachable or returned an error.</exception>
-    public async Task<JsonElement> JsonAsync(
+    public async Task<JsonElement> SendJsonAsync(
         HttpMethod method,
         string path,
         QueryText query,

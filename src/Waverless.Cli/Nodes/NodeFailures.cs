@@ -42,7 +42,7 @@ internal static class NodeFailures
         };
         if (answer.Content.Headers.ContentType?.MediaType != Problem)
         {
-            return Foreign(answer, url);
+            return BadResponse(answer, url);
         }
 
         var problem = await ReadJsonAsync(answer, url, ct);
@@ -63,7 +63,10 @@ internal static class NodeFailures
     /// <summary>
     /// Returns the reason for a failure from the response. Empty if the response has none.
     /// </summary>
-    public static async Task<string> ReasonAsync(HttpResponseMessage answer, CancellationToken ct)
+    public static async Task<string> ReadReasonAsync(
+        HttpResponseMessage answer,
+        CancellationToken ct
+    )
     {
         if (answer.Content.Headers.ContentType?.MediaType == Problem)
         {
@@ -89,7 +92,7 @@ internal static class NodeFailures
         }
         catch (JsonException)
         {
-            throw Foreign(answer, url);
+            throw BadResponse(answer, url);
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -101,7 +104,7 @@ internal static class NodeFailures
     public static string ListOf(string what, IEnumerable<string> reasons) =>
         string.Join('\n', reasons.Prepend(what)).ReplaceLineEndings("\n  ");
 
-    private static ToolException Foreign(HttpResponseMessage answer, Uri url) =>
+    private static ToolException BadResponse(HttpResponseMessage answer, Uri url) =>
         new(
             ExitCode.Failed,
             "not_understood",

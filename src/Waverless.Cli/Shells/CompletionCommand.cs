@@ -45,7 +45,7 @@ internal static class CompletionCommand
         )
         {
             shell,
-        }.Does(
+        }.WithAction(
             (run, _) =>
             {
                 run.Output.Text(run.Get(shell) == "bash" ? Bash : Zsh);

@@ -36,7 +36,7 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     public IAnsiConsole? Screen => isJson ? null : _rich;
 
     /// <summary>Prints a response as JSON or as a table.</summary>
-    public void Answer(JsonElement answer, Func<TextTable> table)
+    public void PrintResponse(JsonElement answer, Func<TextTable> table)
     {
         if (isJson)
         {
@@ -45,12 +45,12 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
         else
         {
             Table(table());
-            NoteSilent(answer);
+            NoteUnresponsive(answer);
         }
     }
 
     /// <summary>Prints a response as JSON or as a line of text.</summary>
-    public void Answer(JsonElement answer, params Phrase[] line)
+    public void PrintResponse(JsonElement answer, params Phrase[] line)
     {
         if (isJson)
         {
@@ -59,12 +59,12 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
         else
         {
             Line(line);
-            NoteSilent(answer);
+            NoteUnresponsive(answer);
         }
     }
 
     /// <summary>Prints a note for each node whose data is missing in a response.</summary>
-    public void NoteSilent(JsonElement answer)
+    public void NoteUnresponsive(JsonElement answer)
     {
         foreach (var node in answer.List("silent"))
         {
@@ -76,7 +76,7 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     {
         if (table.Rows.Count == 0)
         {
-            Note(table.Empty);
+            Note(table.EmptyText);
         }
         else if (_rich is null)
         {
@@ -91,7 +91,9 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     /// <summary>Prints a line without wrapping it.</summary>
     public void Line(params Phrase[] phrases) =>
         terminal.Out.WriteLine(
-            string.Concat(phrases.Select(phrase => _rich is null ? phrase.Shown : phrase.Coloured))
+            string.Concat(
+                phrases.Select(phrase => _rich is null ? phrase.EscapedText : phrase.Coloured)
+            )
         );
 
     /// <summary>
@@ -232,7 +234,9 @@ internal static class PlainTable
 
     public static void Write(TextWriter output, TextTable table)
     {
-        var rows = table.Rows.Select(row => row.Select(cell => Or(cell.Shown)).ToArray()).ToList();
+        var rows = table
+            .Rows.Select(row => row.Select(cell => OrDash(cell.EscapedText)).ToArray())
+            .ToList();
         rows.Insert(0, [.. table.Headings.Select(heading => heading.ToUpperInvariant())]);
         var widths = Enumerable
             .Range(0, table.Headings.Count)
@@ -250,5 +254,5 @@ internal static class PlainTable
         }
     }
 
-    private static string Or(string text) => text.Length == 0 ? "-" : text;
+    private static string OrDash(string text) => text.Length == 0 ? "-" : text;
 }

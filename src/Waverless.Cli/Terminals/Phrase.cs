@@ -9,18 +9,18 @@ internal readonly record struct Phrase(string? Text, Tone Tone = Tone.Plain)
     /// The text as a single line, with control characters escaped. The text may come from untrusted
     /// keys and logs, and control characters could move the cursor or change colours.
     /// </summary>
-    public string Shown => VisibleText.Line(Text ?? "");
+    public string EscapedText => VisibleText.Line(Text ?? "");
 
     /// <summary>The text with the escape codes for its colour.</summary>
     public string Coloured =>
         Tone switch
         {
-            Tone.Good => $"\e[32m{Shown}\e[0m",
-            Tone.Warning => $"\e[33m{Shown}\e[0m",
-            Tone.Bad => $"\e[31m{Shown}\e[0m",
-            Tone.Quiet => $"\e[90m{Shown}\e[0m",
-            Tone.Strong => $"\e[1m{Shown}\e[0m",
-            _ => Shown,
+            Tone.Good => $"\e[32m{EscapedText}\e[0m",
+            Tone.Warning => $"\e[33m{EscapedText}\e[0m",
+            Tone.Bad => $"\e[31m{EscapedText}\e[0m",
+            Tone.Quiet => $"\e[90m{EscapedText}\e[0m",
+            Tone.Strong => $"\e[1m{EscapedText}\e[0m",
+            _ => EscapedText,
         };
 
     public static implicit operator Phrase(string? text) => new(text);

@@ -47,7 +47,9 @@ internal static class RichTerminal
 
         foreach (var row in table.Rows)
         {
-            drawn.AddRow(row.Select(cell => (IRenderable)new Text(cell.Shown, StyleOf(cell.Tone))));
+            drawn.AddRow(
+                row.Select(cell => (IRenderable)new Text(cell.EscapedText, StyleOf(cell.Tone)))
+            );
         }
 
         console.Profile.Width = Math.Max(screen, width);
@@ -61,7 +63,7 @@ internal static class RichTerminal
         var isNumber = table.IsNumber(number);
         var title = table.Headings[number];
         title = isNumber ? title.Replace(' ', '\n') : title;
-        var cells = table.Rows.Select(row => row[number].Shown).ToList();
+        var cells = table.Rows.Select(row => row[number].EscapedText).ToList();
         var isWhole = isNumber || !cells.Exists(cell => cell.Contains(' '));
         least = cells
             .SelectMany(cell => isWhole ? [cell] : cell.Split(' '))

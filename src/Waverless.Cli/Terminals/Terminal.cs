@@ -33,7 +33,7 @@ internal sealed record Terminal
     public int Height { get; init; } = HeightWhenUnknown;
 
     /// <summary>Returns an environment variable. Null if it is not set.</summary>
-    public Func<string, string?> Variable { get; init; } = _ => null;
+    public Func<string, string?> GetVariable { get; init; } = _ => null;
 
     /// <summary>Base folder for relative paths.</summary>
     public string Folder { get; init; } = Environment.CurrentDirectory;
@@ -51,8 +51,8 @@ internal sealed record Terminal
     /// </summary>
     public bool HasColours =>
         IsInteractive
-        && string.IsNullOrEmpty(Variable("NO_COLOR"))
-        && Variable("TERM") is not "dumb";
+        && string.IsNullOrEmpty(GetVariable("NO_COLOR"))
+        && GetVariable("TERM") is not "dumb";
 
     public static Terminal OfProcess()
     {
@@ -70,7 +70,7 @@ internal sealed record Terminal
             HasInput = Console.IsInputRedirected,
             Width = SizeOr(() => Console.WindowWidth, WidthWhenUnknown),
             Height = SizeOr(() => Console.WindowHeight, HeightWhenUnknown),
-            Variable = Environment.GetEnvironmentVariable,
+            GetVariable = Environment.GetEnvironmentVariable,
             IsProcess = true,
         };
     }
@@ -80,7 +80,7 @@ internal sealed record Terminal
 
     /// <summary>Returns the path of a program in the PATH. Null if it is not found.</summary>
     public string? FindProgram(string name) =>
-        (Variable("PATH") ?? "")
+        (GetVariable("PATH") ?? "")
             .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
             .SelectMany(folder =>
                 new[] { Path.Combine(folder, name), Path.Combine(folder, name + ".exe") }

@@ -15,7 +15,7 @@ internal sealed class TextTable(params string[] columns)
     public IReadOnlyList<Phrase[]> Rows => _rows;
 
     /// <summary>Text to print if the table has no rows.</summary>
-    public string Empty { get; init; } = "No items.";
+    public string EmptyText { get; init; } = "No items.";
 
     public bool IsNumber(int column) => columns[column].StartsWith('>');
 

@@ -49,7 +49,7 @@ internal static class Units
         $"{Count(count)} {noun}{(count == 1 ? "" : "s")}";
 
     /// <summary>Formats a fraction as a percentage.</summary>
-    public static string Share(double? part) =>
+    public static string Percent(double? part) =>
         part?.ToString("0%", CultureInfo.InvariantCulture) ?? "";
 
     private static string Format(double number, string unit) =>

@@ -10,7 +10,7 @@ namespace Waverless.Cli.Workflows;
 internal static class WorkflowsCommand
 {
     private const string Path = "workflows";
-    private const string Ended = "nothing changed: the workflow had already ended";
+    private const string AlreadyEndedText = "nothing changed: the workflow had already ended";
     private const int MaxDataLength = 60;
 
     private static readonly Argument<string> Function = new("function")
@@ -66,7 +66,7 @@ internal static class WorkflowsCommand
         {
             Function,
             Id,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 var workflow = await run.Node.GetAsync(PathOf(run), QueryText.None, ct);
@@ -111,13 +111,13 @@ internal static class WorkflowsCommand
             Input,
             InputOption.File,
             id,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
                 var query = QueryText.Of(("id", run.Get(id)));
                 var answer = await run.Node.PostAsync(PathOfFunction(run), query, body, ct);
-                run.Output.Answer(answer, answer.Text("id") ?? "");
+                run.Output.PrintResponse(answer, answer.Text("id") ?? "");
             }
         );
     }
@@ -141,7 +141,7 @@ internal static class WorkflowsCommand
             name,
             data,
             InputOption.File,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 using var body = await run.ReadInputAsync(run.GetOptional(data), ct);
@@ -160,7 +160,9 @@ internal static class WorkflowsCommand
         {
             Function,
             Id,
-        }.Does((run, ct) => ChangeAsync(run, "cancel", QueryText.None, null, "cancelled", ct));
+        }.WithAction(
+            (run, ct) => ChangeAsync(run, "cancel", QueryText.None, null, "cancelled", ct)
+        );
 
     private static ToolCommand CreateTerminate()
     {
@@ -178,7 +180,7 @@ internal static class WorkflowsCommand
             Function,
             Id,
             reason,
-        }.Does(
+        }.WithAction(
             (run, ct) =>
                 ChangeAsync(
                     run,
@@ -209,7 +211,7 @@ internal static class WorkflowsCommand
             Input,
             InputOption.File,
             step,
-        }.Does(
+        }.WithAction(
             async (run, ct) =>
             {
                 using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
@@ -230,7 +232,7 @@ internal static class WorkflowsCommand
     {
         var answer = await run.Node.PostAsync($"{PathOf(run)}/{action}", query, body, ct);
         var hint = action == "retry" ? ". Use --step to run it again" : "";
-        run.Output.Answer(answer, answer.Flag("accepted") ? done : Ended + hint);
+        run.Output.PrintResponse(answer, answer.Flag("accepted") ? done : AlreadyEndedText + hint);
     }
 
     private static string PathOf(CommandRun run) =>
@@ -254,7 +256,7 @@ internal static class WorkflowsCommand
             "Waits for or error"
         )
         {
-            Empty = "No workflows.",
+            EmptyText = "No workflows.",
         };
         foreach (var workflow in answer.List("workflows"))
         {

@@ -14,7 +14,7 @@ internal static class CallLimits
     /// owner may then send further events for that function to other nodes. Only invocations that
     /// share the function's concurrency limit are counted.
     /// </summary>
-    public const int BusyAt = 16;
+    public const int BusyThreshold = 16;
 
     /// <summary>
     /// Maximum number of nodes that are asked in turn to run an event. If none of these nodes runs
@@ -28,10 +28,10 @@ internal static class CallLimits
     public const int MessageBytesMax = 64 * 1024;
 
     /// <summary>Maximum size of a response that is read into memory.</summary>
-    public const long AnswerBytesMax = 64 * 1024 * 1024;
+    public const long ResponseBytesMax = 64 * 1024 * 1024;
 
     /// <summary>Additional time for the response to arrive after the function's timeout.</summary>
-    public static readonly TimeSpan AnswerGrace = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Extra time, in addition to the function's timeout, to wait for the node that runs an event.
@@ -49,5 +49,5 @@ internal static class CallLimits
     /// Maximum time that a node may be unresponsive while it runs a function past its deadline.
     /// After this time, the node is considered lost.
     /// </summary>
-    public static readonly TimeSpan OutcomeSilenceMax = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan UnresponsiveTimeout = TimeSpan.FromMinutes(1);
 }

@@ -18,13 +18,13 @@ internal sealed class CallRequests(
 {
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromHours(24);
 
-    private readonly StoredResults _kept = new();
+    private readonly StoredResults _storedResults = new();
 
     public void Serve(PeerRequests requests)
     {
         requests.OnRequest(ClusterMessages.Call, CallRequest.Parser, CallAsync);
         requests.OnStream(ClusterMessages.LargeCall, LargeCallAsync);
-        requests.OnStream(ClusterMessages.Answer, AnswerAsync);
+        requests.OnStream(ClusterMessages.FetchResult, SendResultAsync);
     }
 
     private async ValueTask<TransportReply> CallAsync(
@@ -51,7 +51,7 @@ internal sealed class CallRequests(
         var payload = wire.HasPayload
             ? Payload.From(wire.Payload.Memory, wire.HasContentType ? wire.ContentType : null)
             : Payload.None;
-        var timeout = patience - CallLimits.AnswerGrace;
+        var timeout = patience - CallLimits.ResponseGrace;
         var result = await RunAsync(wire, version, payload, timeout, ct);
         var reply = CallCodec.Encode(result);
         if (result.Body.Length <= CallLimits.MessageBytesMax)
@@ -60,7 +60,7 @@ internal sealed class CallRequests(
             return PeerCodec.Reply(reply, body);
         }
 
-        if (_kept.Add(result) is { } id)
+        if (_storedResults.Add(result) is { } id)
         {
             reply.AnswerId = id;
             return PeerCodec.Reply(reply);
@@ -96,10 +96,10 @@ internal sealed class CallRequests(
         await WriteAsync(stream, result, ct);
     }
 
-    private async ValueTask AnswerAsync(TransportStream stream, CancellationToken ct)
+    private async ValueTask SendResultAsync(TransportStream stream, CancellationToken ct)
     {
         var wire = await PeerFrames.ReadAsync(stream.Input, AnswerRequest.Parser, ct);
-        if (wire is not null && _kept.Take(wire.Id) is { } result)
+        if (wire is not null && _storedResults.Take(wire.Id) is { } result)
         {
             await WriteAsync(stream, result, ct);
         }

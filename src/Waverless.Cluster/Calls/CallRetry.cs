@@ -16,7 +16,7 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
     /// </summary>
     /// <param name="failed">The node that did not answer.</param>
     /// <param name="again">The node that would be selected for a new call.</param>
-    public CallPlace After(NodeId failed, CallPlace again)
+    public CallPlace SelectNext(NodeId failed, CallPlace again)
     {
         _tried = _tried.Contains(failed) ? _tried : _tried.Add(failed);
         if (again.Node is not { } node || !_tried.Contains(node))
@@ -25,12 +25,12 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
         }
 
         // Only the partition's owner can run this call. Try the owner again, because it may recover.
-        if (!function.IsStateless || route.IsOnce)
+        if (!function.IsStateless || route.IsIdempotent)
         {
             return again;
         }
 
-        var others = picker.Allowed(function) is { IsAny: true } choice
+        var others = picker.Allowed(function) is { HasNodes: true } choice
             ? choice.Cluster.Nodes.RemoveAll(other => _tried.Contains(other.Id))
             : [];
         if (others.IsEmpty)
@@ -42,6 +42,6 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
         var rest = new ClusterSnapshot(0, others);
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
         node = picker.Pick(function, route.Trigger, home, route.PartitionKey, rest);
-        return node == picker.Self ? CallPlace.Here : CallPlace.On(node);
+        return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 }

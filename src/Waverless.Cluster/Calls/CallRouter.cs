@@ -24,8 +24,8 @@ internal sealed class CallRouter(
     /// <summary>Limits how often calls are sent again.</summary>
     public RetryBudget Budget => budget;
 
-    /// <inheritdoc cref="OwnerClient.TakeoverMax"/>
-    public TimeSpan TakeoverMax { get; init; }
+    /// <inheritdoc cref="OwnerClient.TakeoverTimeout"/>
+    public TimeSpan TakeoverTimeout { get; init; }
 
     public CallPlace PlaceOf(DeployedFunction function, in CallRoute route)
     {
@@ -36,18 +36,18 @@ internal sealed class CallRouter(
 
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
         var leader = picker.Homes.HomeOf(home);
-        var isBound = !function.IsStateless || route.IsOnce;
-        if (isBound && function.Affinity.IsOpen)
+        var isBound = !function.IsStateless || route.IsIdempotent;
+        if (isBound && function.Affinity.IsUnrestricted)
         {
             // Nodes that disagree about the partition's owner must not forward the call forever.
             // After too many hops, the call runs on this node. Any node can access the partition's
             // keys.
             var isHere = leader == picker.Self || route.Hops > CallLimits.HopsMax;
-            return isHere ? CallPlace.Here : CallPlace.On(leader);
+            return isHere ? CallPlace.Local : CallPlace.On(leader);
         }
 
         var choice = picker.Allowed(function);
-        if (!choice.IsAny)
+        if (!choice.HasNodes)
         {
             return CallPlace.Nowhere(choice.Reason);
         }
@@ -55,7 +55,7 @@ internal sealed class CallRouter(
         var allowed = choice.Cluster;
         if (isBound && allowed.IndexOf(leader) >= 0 && route.Hops <= CallLimits.HopsMax)
         {
-            return leader == picker.Self ? CallPlace.Here : CallPlace.On(leader);
+            return leader == picker.Self ? CallPlace.Local : CallPlace.On(leader);
         }
 
         return Choose(function, route, allowed, isBound);
@@ -93,10 +93,10 @@ internal sealed class CallRouter(
     )
     {
         var retry = new CallRetry(picker, function, CallRoute.Of(request));
-        var pause = OwnerRequestLimits.FirstPause;
+        var pause = OwnerRequestLimits.InitialRetryDelay;
         var began = time.GetTimestamp();
         var reach = new ReachBudget(time);
-        budget.Sent();
+        budget.RecordCall();
 
         // Result of an earlier attempt that may have had effects. This result takes precedence over the
         // results of later attempts that did not start.
@@ -105,10 +105,14 @@ internal sealed class CallRouter(
         {
             if (place.Node is not { } node)
             {
-                return place.IsHere
+                return place.IsLocal
                     ? new ForwardedCall(null, doubt)
                     : new ForwardedCall(
-                        doubt ?? InvocationResult.Fail(InvocationStatus.Unavailable, place.Refusal!)
+                        doubt
+                            ?? InvocationResult.Fail(
+                                InvocationStatus.Unavailable,
+                                place.RejectionReason!
+                            )
                     );
             }
 
@@ -124,7 +128,7 @@ internal sealed class CallRouter(
                     trace,
                     ct
                 )
-                : await exchanges.AnswerAsync(
+                : await exchanges.ForwardAsync(
                     node,
                     function,
                     request,
@@ -141,14 +145,14 @@ internal sealed class CallRouter(
                 outcome.Failure == CallFailure.NotBegun
                 && outcome.Result.Status == InvocationStatus.Unavailable
                 && request.Payload.Reader is null
-                && time.GetElapsedTime(began) < Min(TakeoverMax, request.Timeout)
+                && time.GetElapsedTime(began) < Min(TakeoverTimeout, request.Timeout)
             )
             {
                 // If a partition's owner has failed, another node takes over within a few seconds.
                 // Wait and then retry.
                 try
                 {
-                    await Task.Delay(OwnerRequestLimits.TakeoverPause, time, ct);
+                    await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, time, ct);
                 }
                 catch (OperationCanceledException)
                 {
@@ -165,21 +169,21 @@ internal sealed class CallRouter(
             var result = new ForwardedCall(
                 outcome.Failure == CallFailure.NotBegun && doubt is { } earlier
                     ? earlier
-                    : new ForwardedCall(null, doubt).Or(outcome.Result)
+                    : new ForwardedCall(null, doubt).Resolve(outcome.Result)
             );
             if (
                 outcome.Failure == CallFailure.None
                 || attempt == OwnerRequestLimits.TriesMax
                 || request.Timeout - time.GetElapsedTime(began) <= pause
-                || !reach.MayTryAfter(outcome.Failure == CallFailure.MayHaveBegun, pause)
-                || !MayRunAgain(outcome.Failure, function, request)
+                || !reach.CanRetry(outcome.Failure == CallFailure.MayHaveBegun, pause)
+                || !CanRetry(outcome.Failure, function, request)
                 || !budget.TryTake()
             )
             {
                 return result;
             }
 
-            place = retry.After(node, PlaceOf(function, retry.Route));
+            place = retry.SelectNext(node, PlaceOf(function, retry.Route));
             if (place.Node == node)
             {
                 try
@@ -207,13 +211,13 @@ internal sealed class CallRouter(
     private CallPlace PlaceOfExchange(DeployedFunction function, in CallRoute route)
     {
         var choice = picker.Allowed(function);
-        if (!choice.IsAny)
+        if (!choice.HasNodes)
         {
             return CallPlace.Nowhere(choice.Reason);
         }
 
         return choice.Cluster.IndexOf(picker.Self) >= 0
-            ? CallPlace.Here
+            ? CallPlace.Local
             : Choose(function, route, choice.Cluster, isBound: true);
     }
 
@@ -235,7 +239,7 @@ internal sealed class CallRouter(
             && function.Gate.Waiting == 0;
         if (mayRunHere && (route.Hops > 0 || (isNearest && !isBound)))
         {
-            return CallPlace.Here;
+            return CallPlace.Local;
         }
 
         if (route.Hops > CallLimits.HopsMax)
@@ -248,10 +252,10 @@ internal sealed class CallRouter(
 
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
         var node = picker.Pick(function, route.Trigger, home, route.PartitionKey, allowed);
-        return node == picker.Self ? CallPlace.Here : CallPlace.On(node);
+        return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 
-    private static bool MayRunAgain(
+    private static bool CanRetry(
         CallFailure failure,
         DeployedFunction function,
         InvocationRequest request

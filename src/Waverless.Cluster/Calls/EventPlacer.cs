@@ -29,7 +29,7 @@ internal sealed class EventPlacer(
     ulong bootId
 ) : IEventPlacer
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     // Run numbers start at the boot id, so that a restarted node does not reuse earlier numbers.
     private ulong _lastRun = bootId;
@@ -37,27 +37,29 @@ internal sealed class EventPlacer(
     public CallPlace PlaceOf(DeployedFunction function, PartitionId home)
     {
         var isBusy = IsBusy(function);
-        if (function.Affinity.IsOpen && !isBusy)
+        if (function.Affinity.IsUnrestricted && !isBusy)
         {
-            return CallPlace.Here;
+            return CallPlace.Local;
         }
 
         var choice = picker.Allowed(function);
-        if (!choice.IsAny)
+        if (!choice.HasNodes)
         {
             // None of the known nodes is allowed to run the function. This can happen right after
             // this node has started.
-            return function.Affinity.IsOpen ? CallPlace.Here : CallPlace.Nowhere(choice.Reason);
+            return function.Affinity.IsUnrestricted
+                ? CallPlace.Local
+                : CallPlace.Nowhere(choice.Reason);
         }
 
         var mayRunHere = choice.Cluster.IndexOf(picker.Self) >= 0;
-        return mayRunHere && !isBusy ? CallPlace.Here : Pick(function, home, choice.Cluster);
+        return mayRunHere && !isBusy ? CallPlace.Local : Pick(function, home, choice.Cluster);
     }
 
-    public bool MayNotRunHere(DeployedFunction function) =>
-        !function.Affinity.IsOpen
+    public bool MustRunRemotely(DeployedFunction function) =>
+        !function.Affinity.IsUnrestricted
         && (
-            picker.Allowed(function) is not { IsAny: true } choice
+            picker.Allowed(function) is not { HasNodes: true } choice
             || choice.Cluster.IndexOf(picker.Self) < 0
         );
 
@@ -73,12 +75,12 @@ internal sealed class EventPlacer(
         var request = EventCodec.Encode(home, function.Address.Function, pending);
         while (place.Node is { } node)
         {
-            pending.IsDoubtful = true;
+            pending.MayHaveDuplicate = true;
             request.Value = await values.ReadAsync(function, home, pending, ct);
-            var answer = await AskAsync(node, function, request, ct);
+            var answer = await RequestAsync(node, function, request, ct);
             if (answer.Reply is { } reply)
             {
-                EventValues.Learn(function, reply);
+                EventValues.RecordUsage(function, reply);
                 return EventCodec.Decode(reply);
             }
 
@@ -92,20 +94,20 @@ internal sealed class EventPlacer(
             place = Next(function, home, lost);
         }
 
-        return place.IsHere
+        return place.IsLocal
             ? null
             : new FunctionOutcome(
                 InvocationResult.Fail(
                     ct.IsCancellationRequested
                         ? InvocationStatus.Cancelled
                         : InvocationStatus.Unavailable,
-                    $"'{function.Address}': {place.Refusal}"
+                    $"'{function.Address}': {place.RejectionReason}"
                 ),
                 false
             );
     }
 
-    private async ValueTask<PeerAnswer<RunReply>> AskAsync(
+    private async ValueTask<PeerResponse<RunReply>> RequestAsync(
         NodeId node,
         DeployedFunction function,
         RunRequest request,
@@ -117,7 +119,7 @@ internal sealed class EventPlacer(
         using var absence = nodeLoss.Watch(node, ct);
         try
         {
-            var answer = await peers.AskAsync(
+            var answer = await peers.RequestAsync(
                 node,
                 ClusterMessages.RunEvent,
                 request,
@@ -140,7 +142,7 @@ internal sealed class EventPlacer(
     /// result has no reply if the remote node has no record of the run or stops responding.
     /// </summary>
     /// <exception cref="OperationCanceledException">The node was lost or has restarted.</exception>
-    private async ValueTask<PeerAnswer<RunReply>> WaitForOutcomeAsync(
+    private async ValueTask<PeerResponse<RunReply>> WaitForOutcomeAsync(
         NodeId node,
         ulong run,
         CancellationToken ct
@@ -150,7 +152,7 @@ internal sealed class EventPlacer(
         var lastReply = time.GetTimestamp();
         while (true)
         {
-            var answer = await peers.AskAsync(
+            var answer = await peers.RequestAsync(
                 node,
                 ClusterMessages.EventOutcome,
                 request,
@@ -166,13 +168,13 @@ internal sealed class EventPlacer(
 
             if (
                 answer.Error is null
-                || time.GetElapsedTime(lastReply) > CallLimits.OutcomeSilenceMax
+                || time.GetElapsedTime(lastReply) > CallLimits.UnresponsiveTimeout
             )
             {
                 return answer;
             }
 
-            await Task.Delay(RetryPause, time, ct);
+            await Task.Delay(RetryDelay, time, ct);
         }
     }
 
@@ -183,7 +185,7 @@ internal sealed class EventPlacer(
     private CallPlace Next(DeployedFunction function, PartitionId home, HashSet<NodeId> lost)
     {
         var choice = picker.Allowed(function);
-        var left = choice.IsAny
+        var left = choice.HasNodes
             ? choice.Cluster.Nodes.RemoveAll(node => lost.Contains(node.Id))
             : [];
         if (!left.IsEmpty)
@@ -191,18 +193,18 @@ internal sealed class EventPlacer(
             return Pick(function, home, new ClusterSnapshot(0, left));
         }
 
-        return function.Affinity.IsOpen
-            ? CallPlace.Here
+        return function.Affinity.IsUnrestricted
+            ? CallPlace.Local
             : CallPlace.Nowhere(choice.Reason ?? "no other node may run the event.");
     }
 
     private CallPlace Pick(DeployedFunction function, PartitionId home, ClusterSnapshot allowed)
     {
         var node = picker.Pick(function, TriggerKind.KeySet, home, null, allowed);
-        return node == picker.Self ? CallPlace.Here : CallPlace.On(node);
+        return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 
     private static bool IsBusy(DeployedFunction function) =>
         function is { UsesTransaction: false, Manifest.IsWorkflow: false }
-        && (function.Gate.Active >= CallLimits.BusyAt || function.Gate.Waiting > 0);
+        && (function.Gate.Active >= CallLimits.BusyThreshold || function.Gate.Waiting > 0);
 }

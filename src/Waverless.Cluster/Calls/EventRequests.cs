@@ -25,7 +25,7 @@ internal sealed class EventRequests(
     /// Maximum time after a function's deadline until this node notifies the event's owner that the
     /// function is still running. The function is not stopped.
     /// </summary>
-    private static readonly TimeSpan OverdueAfter = OverdueRuns.UnwindingMax;
+    private static readonly TimeSpan OverdueDelay = OverdueRuns.GracePeriod;
 
     private readonly OverdueEvents _overdue = new(runner.Time);
 
@@ -78,7 +78,7 @@ internal sealed class EventRequests(
     )
     {
         var limit = function.Manifest.Limits.Timeout;
-        var left = patience - CallLimits.AnswerGrace;
+        var left = patience - CallLimits.ResponseGrace;
         var deadline = Deadline.After(runner.Time, left < limit ? left.Value : limit);
         var answerBy = Deadline.After(runner.Time, left ?? limit);
         var value = EventCodec.ValueOf(wire, pending);
@@ -114,7 +114,7 @@ internal sealed class EventRequests(
 
         try
         {
-            var wait = deadline.Remaining(runner.Time) + OverdueAfter;
+            var wait = deadline.Remaining(runner.Time) + OverdueDelay;
             var rest = answerBy.Remaining(runner.Time);
             wait = wait < rest ? wait : rest;
             await running.WithinAsync(wait, runner.Time, CancellationToken.None);
@@ -124,7 +124,7 @@ internal sealed class EventRequests(
             // Check again, because the function may have completed just after the timeout.
             if (!running.IsCompleted)
             {
-                _ = _overdue.KeepAsync(from, wire.Run, running);
+                _ = _overdue.StoreAsync(from, wire.Run, running);
                 return new RunReply { Overdue = true };
             }
         }
@@ -203,11 +203,11 @@ internal sealed class EventRequests(
     {
         try
         {
-            return await function.Gate.EnterAsync(ct) ? null : CallRefusal.QueueFull(function);
+            return await function.Gate.EnterAsync(ct) ? null : CallRejection.QueueFull(function);
         }
         catch (OperationCanceledException)
         {
-            return CallRefusal.Cancelled(function.Address);
+            return CallRejection.Cancelled(function.Address);
         }
     }
 
@@ -298,7 +298,7 @@ internal sealed class GuestEvent(
     {
         if (call.Cancellation.IsCancellationRequested)
         {
-            TrySetResult(new FunctionOutcome(CallRefusal.Cancelled(function.Address), false));
+            TrySetResult(new FunctionOutcome(CallRejection.Cancelled(function.Address), false));
             return;
         }
 

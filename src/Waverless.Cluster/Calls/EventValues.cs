@@ -28,7 +28,11 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
         CancellationToken ct
     )
     {
-        if (!Travels(pending.Record) || !homes.IsServed(home) || !function.ValuePrefetch.IsDue())
+        if (
+            !CanSendValue(pending.Record)
+            || !homes.IsServed(home)
+            || !function.ValuePrefetch.ShouldPrefetch()
+        )
         {
             return null;
         }
@@ -48,7 +52,7 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
 
         if (read.Length > CarriedValue.BytesMax)
         {
-            function.ValuePrefetch.Learn(wasOfUse: false);
+            function.ValuePrefetch.RecordUsage(wasOfUse: false);
             return null;
         }
 
@@ -65,11 +69,11 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
     /// <summary>
     /// Records whether the function has read the value that was sent with its event.
     /// </summary>
-    public static void Learn(DeployedFunction function, RunReply reply)
+    public static void RecordUsage(DeployedFunction function, RunReply reply)
     {
         if (reply.HasValueRead)
         {
-            function.ValuePrefetch.Learn(reply.ValueRead);
+            function.ValuePrefetch.RecordUsage(reply.ValueRead);
         }
     }
 
@@ -77,7 +81,7 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners homes)
     /// Returns whether the value of an event's key can be sent with the event. False if the event
     /// already contains the value (<c>value: at_event</c>), or if the key belongs to another app.
     /// </summary>
-    private static bool Travels(EventRecord record) =>
+    private static bool CanSendValue(EventRecord record) =>
         record.Kind == EventKind.KeySet
         && (record.Flags & EventFlags.HasValue) == 0
         && !record.Key.Span.StartsWith("@"u8);

@@ -9,20 +9,20 @@ namespace Waverless.Cluster.Calls;
 internal sealed class NodeLossNotifier
 {
     private readonly Lock _lock = new();
-    private readonly HashSet<Waiting> _waiting = [];
-    private readonly Dictionary<NodeId, ulong> _lives = [];
+    private readonly HashSet<NodeWatch> _watches = [];
+    private readonly Dictionary<NodeId, ulong> _bootIds = [];
 
     /// <summary>
     /// Starts to watch a node. The token of the result is cancelled when the node is lost, or when
     /// <paramref name="ct"/> is cancelled.
     /// </summary>
-    public Waiting Watch(NodeId node, CancellationToken ct)
+    public NodeWatch Watch(NodeId node, CancellationToken ct)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(ct);
         lock (_lock)
         {
-            var waiting = new Waiting(this, node, _lives.GetValueOrDefault(node), source);
-            _waiting.Add(waiting);
+            var waiting = new NodeWatch(this, node, _bootIds.GetValueOrDefault(node), source);
+            _watches.Add(waiting);
             return waiting;
         }
     }
@@ -30,22 +30,23 @@ internal sealed class NodeLossNotifier
     /// <summary>
     /// Applies a new membership view, and cancels the requests to nodes that are gone or have restarted.
     /// </summary>
-    public void Learn(MembershipView view)
+    public void ApplyView(MembershipView view)
     {
-        List<Waiting> gone;
+        List<NodeWatch> gone;
         lock (_lock)
         {
-            _lives.Clear();
+            _bootIds.Clear();
             foreach (var member in view.Members.Where(member => member.IsPresent))
             {
-                _lives[member.Id] = member.Boot;
+                _bootIds[member.Id] = member.Boot;
             }
 
             // Requests whose target node was unknown when they began (Life is 0) are not cancelled.
             gone =
             [
-                .. _waiting.Where(waiting =>
-                    waiting.Life != 0 && _lives.GetValueOrDefault(waiting.Node) != waiting.Life
+                .. _watches.Where(waiting =>
+                    waiting.BootId != 0
+                    && _bootIds.GetValueOrDefault(waiting.Node) != waiting.BootId
                 ),
             ];
         }
@@ -59,7 +60,7 @@ internal sealed class NodeLossNotifier
     /// <summary>
     /// A pending request to another node. The request is cancelled if that node is lost or restarts.
     /// </summary>
-    internal sealed class Waiting(
+    internal sealed class NodeWatch(
         NodeLossNotifier nodeLoss,
         NodeId node,
         ulong life,
@@ -68,7 +69,7 @@ internal sealed class NodeLossNotifier
     {
         public NodeId Node => node;
 
-        public ulong Life => life;
+        public ulong BootId => life;
 
         public CancellationToken Token { get; } = source.Token;
 
@@ -88,7 +89,7 @@ internal sealed class NodeLossNotifier
         {
             lock (nodeLoss._lock)
             {
-                nodeLoss._waiting.Remove(this);
+                nodeLoss._watches.Remove(this);
             }
 
             source.Dispose();

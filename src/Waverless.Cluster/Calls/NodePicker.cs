@@ -72,7 +72,9 @@ internal sealed class NodePicker(
 
         // Some schedulers always select the partition's owner or the caller's node. If the function
         // is not allowed to run there, select one of the allowed nodes by hash.
-        return picked is { } node && allowed.IndexOf(node) >= 0 ? node : Draw(request, allowed);
+        return picked is { } node && allowed.IndexOf(node) >= 0
+            ? node
+            : PickByHash(request, allowed);
     }
 
     /// <summary>
@@ -80,7 +82,7 @@ internal sealed class NodePicker(
     /// always give the same result. Removing a node affects only the requests that mapped to that
     /// node.
     /// </summary>
-    public static NodeId Draw(in SchedulingRequest request, ClusterSnapshot allowed)
+    public static NodeId PickByHash(in SchedulingRequest request, ClusterSnapshot allowed)
     {
         var nodes = allowed.Nodes;
         Straw[] straws = [.. nodes.Select(node => new Straw(node.Id.Value, node.Weight))];

@@ -14,25 +14,25 @@ namespace Waverless.Cluster.Calls;
 internal sealed class OverdueEvents(TimeProvider time)
 {
     /// <summary>Time for which an outcome is kept after the function has ended.</summary>
-    public static readonly TimeSpan KeptFor = CallLimits.OutcomeSilenceMax * 2;
+    public static readonly TimeSpan Retention = CallLimits.UnresponsiveTimeout * 2;
 
     private readonly ConcurrentDictionary<(NodeId Owner, ulong Run), Task<RunReply>> _runs = new();
 
     public void Serve(PeerRequests requests) =>
-        requests.OnRequest(ClusterMessages.EventOutcome, OutcomeRequest.Parser, AnswerAsync);
+        requests.OnRequest(ClusterMessages.EventOutcome, OutcomeRequest.Parser, HandleAsync);
 
     /// <summary>
     /// Stores the outcome of an invocation, so that the node that owns the event can request it.
     /// </summary>
-    public async Task KeepAsync(NodeId owner, ulong run, Task<RunReply> running)
+    public async Task StoreAsync(NodeId owner, ulong run, Task<RunReply> running)
     {
         _runs[(owner, run)] = running;
         await Task.WhenAny(running);
-        await Task.Delay(KeptFor, time);
+        await Task.Delay(Retention, time);
         _runs.TryRemove((owner, run), out _);
     }
 
-    private async ValueTask<TransportReply> AnswerAsync(
+    private async ValueTask<TransportReply> HandleAsync(
         NodeId from,
         OutcomeRequest request,
         TimeSpan? patience,
@@ -49,7 +49,7 @@ internal sealed class OverdueEvents(TimeProvider time)
 
         try
         {
-            var wait = (patience ?? CallLimits.OutcomeTimeout) - CallLimits.AnswerGrace;
+            var wait = (patience ?? CallLimits.OutcomeTimeout) - CallLimits.ResponseGrace;
             await running.WithinAsync(wait, time, ct);
         }
         catch (TimeoutException)

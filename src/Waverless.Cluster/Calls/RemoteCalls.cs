@@ -51,7 +51,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            return Answered(CallRefusal.Cancelled(request.Function));
+            return Responded(CallRejection.Cancelled(request.Function));
         }
         catch (TransportStreamException lost)
         {
@@ -74,7 +74,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
             CancellationToken cancel
         )
         {
-            var answer = await peers.AskAsync(
+            var answer = await peers.RequestAsync(
                 to,
                 ClusterMessages.Call,
                 call,
@@ -87,15 +87,15 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
             );
             if (answer.Reply is { AnswerId: not 0 } kept)
             {
-                return Answered(await FetchAsync(to, kept, cancel));
+                return Responded(await FetchAsync(to, kept, cancel));
             }
 
             if (answer.Reply is { OtherVersion: true })
             {
-                return OfOtherVersion(to, call, CallFailure.OtherVersion);
+                return VersionMismatch(to, call, CallFailure.OtherVersion);
             }
 
-            return answer.Reply is { } reply ? Answered(CallCodec.Decode(reply, reply.Body.Memory))
+            return answer.Reply is { } reply ? Responded(CallCodec.Decode(reply, reply.Body.Memory))
                 : answer.Error is { } error ? Failed(request, error)
                 : Refused(request, answer.Refusal);
         }
@@ -109,7 +109,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
             timeout = remaining;
         }
 
-        return timeout + CallLimits.AnswerGrace;
+        return timeout + CallLimits.ResponseGrace;
     }
 
     /// <summary>
@@ -134,14 +134,14 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         PeerFrames.Write(stream.Output, 0, call);
         await CopyAsync(payload, stream.Output, ct);
         await stream.Output.CompleteAsync();
-        var (result, isOther) = await AnswerAsync(stream, ct);
-        return !isOther ? Answered(result)
+        var (result, isOther) = await ReadResponseAsync(stream, ct);
+        return !isOther ? Responded(result)
             // A payload stream that was partly read cannot be used for another attempt.
-            : payload.Reader is not null ? OfOtherVersion(node, call, CallFailure.None)
-            : OfOtherVersion(node, call, CallFailure.OtherVersion);
+            : payload.Reader is not null ? VersionMismatch(node, call, CallFailure.None)
+            : VersionMismatch(node, call, CallFailure.OtherVersion);
     }
 
-    private static CallOutcome OfOtherVersion(NodeId node, CallRequest call, CallFailure failure)
+    private static CallOutcome VersionMismatch(NodeId node, CallRequest call, CallFailure failure)
     {
         var result = InvocationResult.Fail(
             InvocationStatus.Unavailable,
@@ -157,10 +157,10 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         CancellationToken ct
     )
     {
-        await using var stream = await peers.ConnectAsync(node, ClusterMessages.Answer, ct);
+        await using var stream = await peers.ConnectAsync(node, ClusterMessages.FetchResult, ct);
         PeerFrames.Write(stream.Output, 0, new AnswerRequest { Id = kept.AnswerId });
         await stream.Output.CompleteAsync();
-        return (await AnswerAsync(stream, ct)).Result;
+        return (await ReadResponseAsync(stream, ct)).Result;
     }
 
     private static async ValueTask CopyAsync(
@@ -185,7 +185,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         }
     }
 
-    private static async ValueTask<(InvocationResult Result, bool IsOther)> AnswerAsync(
+    private static async ValueTask<(InvocationResult Result, bool IsOther)> ReadResponseAsync(
         TransportStream stream,
         CancellationToken ct
     )
@@ -193,9 +193,9 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         var reply =
             await PeerFrames.ReadAsync(stream.Input, CallReply.Parser, ct)
             ?? throw new InvalidDataException("The stream ended before the response.");
-        var max = CallLimits.AnswerBytesMax;
+        var max = CallLimits.ResponseBytesMax;
         var read = await PayloadReader.ReadAsync(Payload.From(stream.Input), max, ct);
-        if (read.Refusal is { } refusal)
+        if (read.Rejection is { } refusal)
         {
             throw new InvalidDataException(refusal.Error);
         }
@@ -203,7 +203,8 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         return (CallCodec.Decode(reply, read.Payload.Bytes.ToArray()), reply.OtherVersion);
     }
 
-    public static CallOutcome Answered(in InvocationResult result) => new(result, CallFailure.None);
+    public static CallOutcome Responded(in InvocationResult result) =>
+        new(result, CallFailure.None);
 
     public static CallOutcome Failed(InvocationRequest request, TransportError error)
     {

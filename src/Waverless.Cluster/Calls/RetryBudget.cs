@@ -28,7 +28,7 @@ internal sealed class RetryBudget(TimeProvider time)
     public long Refusals => Interlocked.Read(ref _refusals);
 
     /// <summary>Counts a call that is sent for the first time.</summary>
-    public void Sent()
+    public void RecordCall()
     {
         lock (_lock)
         {

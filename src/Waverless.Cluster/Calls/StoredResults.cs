@@ -12,7 +12,7 @@ internal sealed class StoredResults
     public const int CountMax = 1_024;
     private const long BytesMax = 256 * 1024 * 1024;
 
-    private readonly ConcurrentDictionary<ulong, InvocationResult> _answers = new();
+    private readonly ConcurrentDictionary<ulong, InvocationResult> _results = new();
     private ulong _lastId;
     private ulong _oldest = 1;
     private long _bytes;
@@ -20,7 +20,7 @@ internal sealed class StoredResults
     /// <summary>Stores a response and returns its id. Returns null if there is no room.</summary>
     public ulong? Add(in InvocationResult answer)
     {
-        while (_answers.Count >= CountMax || Volatile.Read(ref _bytes) > BytesMax)
+        while (_results.Count >= CountMax || Volatile.Read(ref _bytes) > BytesMax)
         {
             var oldest = Interlocked.Increment(ref _oldest) - 1;
             if (oldest > Volatile.Read(ref _lastId))
@@ -33,14 +33,14 @@ internal sealed class StoredResults
 
         var id = Interlocked.Increment(ref _lastId);
         Interlocked.Add(ref _bytes, answer.Body.Length);
-        _answers[id] = answer;
+        _results[id] = answer;
         return id;
     }
 
     /// <summary>Removes a response and returns it. Returns null if it is not stored.</summary>
     public InvocationResult? Take(ulong id)
     {
-        if (!_answers.TryRemove(id, out var answer))
+        if (!_results.TryRemove(id, out var answer))
         {
             return null;
         }

@@ -26,7 +26,7 @@ internal static class CascadeCodec
         };
 
     /// <summary>Applies an update from a message to a registry.</summary>
-    public static void Tell(CascadeRegistry registry, Item item)
+    public static void Apply(CascadeRegistry registry, Item item)
     {
         var of = CallCodec.Decode(item.Cascade);
         var id = item.Event is { } e

@@ -15,30 +15,32 @@ internal sealed class CascadeRequests(CascadeRegistry registry)
 {
     // The last message received from each node. A node sends its messages one at a time, so a message
     // that is not newer than the last one is a duplicate.
-    private readonly ConcurrentDictionary<NodeId, Heard> _heard = new();
+    private readonly ConcurrentDictionary<NodeId, SenderState> _senders = new();
 
     public void Serve(PeerRequests requests) =>
-        requests.OnRequest(ClusterMessages.Cascade, Messages.Wire.CascadeNews.Parser, HearAsync);
+        requests.OnRequest(ClusterMessages.Cascade, Messages.Wire.CascadeNews.Parser, HandleAsync);
 
-    private ValueTask<TransportReply> HearAsync(
+    private ValueTask<TransportReply> HandleAsync(
         NodeId from,
         Messages.Wire.CascadeNews news,
         TimeSpan? timeout,
         CancellationToken ct
     )
     {
-        if (_heard.GetOrAdd(from, static _ => new Heard()).IsNew(news.BootId, news.Sequence))
+        if (
+            _senders.GetOrAdd(from, static _ => new SenderState()).IsNew(news.BootId, news.Sequence)
+        )
         {
             foreach (var item in news.Items)
             {
-                CascadeCodec.Tell(registry, item);
+                CascadeCodec.Apply(registry, item);
             }
         }
 
         return new ValueTask<TransportReply>(PeerCodec.Reply(new CascadeHeard()));
     }
 
-    private sealed class Heard
+    private sealed class SenderState
     {
         private readonly Lock _lock = new();
         private ulong _bootId;

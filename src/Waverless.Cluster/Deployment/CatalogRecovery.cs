@@ -78,7 +78,7 @@ internal sealed class CatalogRecovery(
         }
 
         var isRestored = await catalog.ReplaceAsync(record, found?.Number, ct);
-        await catalog.SettleAsync(upload, isKept: true, ct);
+        await catalog.FinishUploadAsync(upload, isKept: true, ct);
         if (isRestored)
         {
             Log.DeploymentRestored(logger, app, hash);

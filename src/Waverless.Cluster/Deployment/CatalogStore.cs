@@ -96,7 +96,7 @@ internal sealed class CatalogStore(IKvStore store)
     /// which the caller can watch the catalog for changes.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<Revision> GreetAsync(NodeRecord node, CancellationToken ct)
+    public async Task<Revision> RegisterAsync(NodeRecord node, CancellationToken ct)
     {
         return await SetAsync(CatalogKeys.NodeOf(new NodeId(node.Node)), node.ToByteArray(), ct);
     }
@@ -104,7 +104,7 @@ internal sealed class CatalogStore(IKvStore store)
     /// <summary>
     /// Stores a package in the cluster's metadata, where all nodes can read it. The package is
     /// written in pieces, and its length is written last. The deployment counts as unfinished until
-    /// <see cref="SettleAsync"/> is called.
+    /// <see cref="FinishUploadAsync"/> is called.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<Upload> StoreAsync(
@@ -131,7 +131,7 @@ internal sealed class CatalogStore(IKvStore store)
     /// <paramref name="isKept"/> is false. Does nothing if the package has since been uploaded again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task SettleAsync(Upload upload, bool isKept, CancellationToken ct)
+    public async Task FinishUploadAsync(Upload upload, bool isKept, CancellationToken ct)
     {
         KvKey marker = CatalogKeys.UploadOf(upload.Hash);
         var batch = new KvBatch().RequireRevision(marker, upload.Number).Delete(marker);
@@ -147,7 +147,7 @@ internal sealed class CatalogStore(IKvStore store)
     /// Returns the packages whose deployment started before a given time and is unfinished.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<List<Upload>> UnsettledAsync(DateTimeOffset before, CancellationToken ct)
+    public async Task<List<Upload>> ListUnfinishedAsync(DateTimeOffset before, CancellationToken ct)
     {
         var uploads = new List<Upload>();
         await foreach (var entry in ScanAsync(CatalogKeys.UploadPrefix, ct))

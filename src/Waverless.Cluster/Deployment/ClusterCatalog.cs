@@ -26,14 +26,14 @@ internal sealed class ClusterCatalog(
 
     // For each app, the version that this node has already prepared.
     private readonly Dictionary<string, string> _ready = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string App, DeployPhase Phase), ulong> _said = [];
+    private readonly Dictionary<(string App, DeployPhase Phase), ulong> _acknowledged = [];
     private readonly ConcurrentDictionary<string, ulong> _latest = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _active = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _deployed = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(string App, string Hash), StartTrial> _trials = new();
     private volatile bool _isCurrent;
     private volatile bool _isPreparing;
-    private TimeSpan _retryAfter = DeployLimits.RetryPause;
+    private TimeSpan _retryAfter = DeployLimits.RetryDelay;
     private readonly TaskCompletionSource _caughtUp = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -58,7 +58,7 @@ internal sealed class ClusterCatalog(
     /// Returns whether the cluster may have a version of an app that this node does not run yet. This
     /// is the case if the catalog is unavailable or the node could not activate the version.
     /// </summary>
-    public bool MayCome(string app) =>
+    public bool MayBePending(string app) =>
         !_isCurrent || (_active.TryGetValue(app, out var hash) && hash != depot.ActiveHash(app));
 
     /// <summary>
@@ -89,14 +89,14 @@ internal sealed class ClusterCatalog(
 
     /// <summary>
     /// Completes when the node has applied the catalog for the first time, or after
-    /// <see cref="GiveUp"/>.
+    /// <see cref="SkipCatchUp"/>.
     /// </summary>
     public Task CaughtUp => _caughtUp.Task;
 
     /// <summary>
     /// Completes <see cref="CaughtUp"/> although the catalog may not be applied yet.
     /// </summary>
-    public void GiveUp() => _caughtUp.TrySetResult();
+    public void SkipCatchUp() => _caughtUp.TrySetResult();
 
     /// <summary>
     /// Watches the cluster's catalog and applies its changes until the token is cancelled.
@@ -109,7 +109,7 @@ internal sealed class ClusterCatalog(
                 _isCurrent = false;
                 Log.CatalogUnreachable(logger, failure.Message);
             },
-            DeployLimits.RetryPause,
+            DeployLimits.RetryDelay,
             life,
             time,
             ct
@@ -119,7 +119,7 @@ internal sealed class ClusterCatalog(
     {
         // The catalog scans below find all changes up to this position. The watch that starts at this
         // position finds all later changes.
-        var position = await catalog.GreetAsync(self, ct);
+        var position = await catalog.RegisterAsync(self, ct);
         await foreach (var (key, text) in catalog.AcksAsync(ct))
         {
             Acks.Add(key, text);
@@ -141,14 +141,14 @@ internal sealed class ClusterCatalog(
         _caughtUp.TrySetResult();
         if (!isBehind)
         {
-            _retryAfter = DeployLimits.RetryPause;
+            _retryAfter = DeployLimits.RetryDelay;
             await WatchAsync(position, Timeout.InfiniteTimeSpan, ct);
         }
         else
         {
             // A deployment step has failed, for example because the disk was full. Retry with
             // backoff.
-            _retryAfter = Min(_retryAfter * 2, DeployLimits.RetryPauseMax);
+            _retryAfter = Min(_retryAfter * 2, DeployLimits.MaxRetryDelay);
             await WatchAsync(position, _retryAfter, ct);
         }
     }
@@ -224,7 +224,7 @@ internal sealed class ClusterCatalog(
                 _deployed[app] = version.DeployedMs;
             }
 
-            isOn = await SayAsync(
+            isOn = await RunStepAsync(
                 record,
                 record.Active,
                 record.ActiveDeployment,
@@ -239,7 +239,7 @@ internal sealed class ClusterCatalog(
         {
             var trial = _trials.GetValueOrDefault((app, record.Preparing));
             var isRollback = record.Versions.Any(version => version.Hash == record.Preparing);
-            var isReady = await SayAsync(
+            var isReady = await RunStepAsync(
                 record,
                 record.Preparing,
                 record.Deployment,
@@ -263,7 +263,7 @@ internal sealed class ClusterCatalog(
         else if (isOn)
         {
             _ready.Remove(app);
-            depot.Forget(app);
+            depot.DiscardPrepared(app);
         }
 
         return isOn;
@@ -279,7 +279,7 @@ internal sealed class ClusterCatalog(
         }
         catch (AppRejectedException refusal)
         {
-            trial?.Refusal = refusal;
+            trial?.Rejection = refusal;
             throw;
         }
         finally
@@ -292,7 +292,7 @@ internal sealed class ClusterCatalog(
     /// Runs a deployment step, unless the step is already complete, and sends this node's
     /// acknowledgement. Returns whether the step succeeded.
     /// </summary>
-    private async Task<bool> SayAsync(
+    private async Task<bool> RunStepAsync(
         AppRecord record,
         string hash,
         ulong deployment,
@@ -311,7 +311,7 @@ internal sealed class ClusterCatalog(
             var level = phase == DeployPhase.Ready ? LogLevel.Information : LogLevel.Warning;
             Log.DeploymentFailed(logger, level, app, hash, phase, why);
         }
-        else if (_said.GetValueOrDefault((app, phase)) == deployment)
+        else if (_acknowledged.GetValueOrDefault((app, phase)) == deployment)
         {
             return true;
         }
@@ -321,7 +321,7 @@ internal sealed class ClusterCatalog(
         Acks.Add(key, why);
         if (why.Length == 0)
         {
-            _said[(app, phase)] = deployment;
+            _acknowledged[(app, phase)] = deployment;
         }
 
         return why.Length == 0;

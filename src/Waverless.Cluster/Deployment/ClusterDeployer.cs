@@ -36,7 +36,7 @@ internal sealed class ClusterDeployer(
         }
         finally
         {
-            await SettleAsync(app, upload);
+            await FinishUploadAsync(app, upload);
         }
     }
 
@@ -92,9 +92,9 @@ internal sealed class ClusterDeployer(
         if (unready.Values.Any(why => why.Length > 0))
         {
             await ChangeAsync(app, record => Abandon(record, number), CancellationToken.None);
-            throw trial.Refusal is null
+            throw trial.Rejection is null
                 ? new DeployException(Describe(app, hash, unready))
-                : trial.Refusal;
+                : trial.Rejection;
         }
 
         var dropped = new List<string>();
@@ -129,12 +129,12 @@ internal sealed class ClusterDeployer(
         && unready.ContainsKey(catalog.Self)
         && unready.Values.All(why => why.Length == 0);
 
-    private async Task SettleAsync(string app, Upload upload)
+    private async Task FinishUploadAsync(string app, Upload upload)
     {
         try
         {
             var record = await FindAsync(app, CancellationToken.None);
-            await SettleAsync(upload, record is null ? [] : [record], CancellationToken.None);
+            await FinishUploadAsync(upload, record is null ? [] : [record], CancellationToken.None);
         }
         catch (StorageException)
         {
@@ -149,7 +149,7 @@ internal sealed class ClusterDeployer(
     private async Task SweepAsync(CancellationToken ct)
     {
         var before = time.GetUtcNow() - DeployLimits.UploadLifetime;
-        if (await Store.UnsettledAsync(before, ct) is not { Count: > 0 } forgotten)
+        if (await Store.ListUnfinishedAsync(before, ct) is not { Count: > 0 } forgotten)
         {
             return;
         }
@@ -157,7 +157,7 @@ internal sealed class ClusterDeployer(
         var records = await Store.AllAsync(ct);
         foreach (var upload in forgotten)
         {
-            await SettleAsync(upload, records, ct);
+            await FinishUploadAsync(upload, records, ct);
         }
     }
 
@@ -165,14 +165,18 @@ internal sealed class ClusterDeployer(
     /// Deletes an uploaded package if no stored app version uses it. Skips packages that are still
     /// being deployed.
     /// </summary>
-    private async Task SettleAsync(Upload upload, List<AppRecord> records, CancellationToken ct)
+    private async Task FinishUploadAsync(
+        Upload upload,
+        List<AppRecord> records,
+        CancellationToken ct
+    )
     {
         if (!records.Exists(record => record.Preparing == upload.Hash))
         {
             var isKept = records.Exists(record =>
                 record.Versions.Any(version => version.Hash == upload.Hash)
             );
-            await Store.SettleAsync(upload, isKept, ct);
+            await Store.FinishUploadAsync(upload, isKept, ct);
         }
     }
 

@@ -21,10 +21,10 @@ internal static class DeployLimits
     public static readonly TimeSpan UploadLifetime = TimeSpan.FromMinutes(15);
 
     /// <summary>Delay before the next attempt to read the catalog after a failure.</summary>
-    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// Maximum delay before the next attempt to activate a version after a failure.
     /// </summary>
-    public static readonly TimeSpan RetryPauseMax = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
 }

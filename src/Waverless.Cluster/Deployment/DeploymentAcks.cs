@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Deployment;
 /// </summary>
 internal sealed class DeploymentAcks
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, string> _acks = new(StringComparer.Ordinal);
@@ -46,8 +46,8 @@ internal sealed class DeploymentAcks
         await using var look = time.CreateTimer(
             static state => ((DeploymentAcks)state!).Wake(),
             this,
-            LookEvery,
-            LookEvery
+            CheckInterval,
+            CheckInterval
         );
         await using var registration = ct.UnsafeRegister(
             static state => ((DeploymentAcks)state!).Wake(),

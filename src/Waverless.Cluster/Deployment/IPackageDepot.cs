@@ -40,7 +40,7 @@ internal interface IPackageDepot
     /// <summary>
     /// Discards the prepared version of an app, because it will not be installed.
     /// </summary>
-    void Forget(string app);
+    void DiscardPrepared(string app);
 
     /// <summary>Stores a version and activates it.</summary>
     /// <exception cref="AppRejectedException">The version cannot run on this node.</exception>

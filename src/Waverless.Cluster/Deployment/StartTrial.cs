@@ -27,5 +27,5 @@ internal sealed class StartTrial
     /// The reason why the version cannot run on this node. Null if it can, or if that is not known
     /// yet.
     /// </summary>
-    public AppRejectedException? Refusal { get; set; }
+    public AppRejectedException? Rejection { get; set; }
 }

@@ -11,9 +11,9 @@ namespace Waverless.Cluster.Exchanges;
 internal sealed class ExchangeRequests(FunctionInvoker invoker)
 {
     public void Serve(PeerRequests requests) =>
-        requests.OnStream(ClusterMessages.HttpExchange, AnswerAsync);
+        requests.OnStream(ClusterMessages.HttpExchange, HandleAsync);
 
-    private async ValueTask AnswerAsync(TransportStream stream, CancellationToken ct)
+    private async ValueTask HandleAsync(TransportStream stream, CancellationToken ct)
     {
         var exchange = new TunnelledExchange(stream);
         var wire = await PeerFrames.ReadAsync(stream.Input, CallRequest.Parser, ct);

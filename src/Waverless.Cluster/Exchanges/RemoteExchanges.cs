@@ -20,7 +20,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
     /// <param name="connectTimeout">The timeout for connecting to the node.</param>
     /// <param name="trace">The trace context that the call continues.</param>
     /// <param name="ct">Cancelled when the client disconnects.</param>
-    public async ValueTask<CallOutcome> AnswerAsync(
+    public async ValueTask<CallOutcome> ForwardAsync(
         NodeId node,
         DeployedFunction function,
         InvocationRequest request,
@@ -38,7 +38,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         try
         {
             var wire = CallCodec.Encode(request, null, TraceRef.From(trace));
-            return await AskAsync(node, wire, request.Exchange!, connectTimeout, ending);
+            return await RequestAsync(node, wire, request.Exchange!, connectTimeout, ending);
         }
         catch (TransportStreamException lost)
         {
@@ -54,9 +54,9 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         }
         catch (OperationCanceledException)
         {
-            return RemoteCalls.Answered(
+            return RemoteCalls.Responded(
                 ct.IsCancellationRequested
-                    ? CallRefusal.Cancelled(request.Function)
+                    ? CallRejection.Cancelled(request.Function)
                     : InvocationResult.Fail(
                         InvocationStatus.TimedOut,
                         $"'{request.Function}' did not start to respond within {timeout}."
@@ -65,7 +65,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         }
     }
 
-    private async ValueTask<CallOutcome> AskAsync(
+    private async ValueTask<CallOutcome> RequestAsync(
         NodeId node,
         CallRequest wire,
         IHttpExchange exchange,
@@ -87,7 +87,7 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
             ?? throw new InvalidDataException("The stream ended before the response.");
         if (reply.AnswerId == 0)
         {
-            return RemoteCalls.Answered(CallCodec.Decode(reply, default));
+            return RemoteCalls.Responded(CallCodec.Decode(reply, default));
         }
 
         var isUsed = 0;
@@ -99,10 +99,10 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
         var result = await exchange.ForwardAsync(
             server,
             reply.AnswerId,
-            () => ending.CancelAfter(AttemptFactory.ExchangeMax),
+            () => ending.CancelAfter(AttemptFactory.ExchangeTimeout),
             ending.Token
         );
         await stream.Output.CompleteAsync();
-        return RemoteCalls.Answered(result);
+        return RemoteCalls.Responded(result);
     }
 }

@@ -84,7 +84,7 @@ internal sealed class ClusterFileReader
             : null;
         if (isWhole)
         {
-            CheckTogether(root, nodes);
+            CheckConsistency(root, nodes);
         }
 
         return new ClusterFile([.. nodes.OrderBy(node => node.Id.Value)])
@@ -288,9 +288,9 @@ internal sealed class ClusterFileReader
             ? null
             : _scalars.Text(entry, "text, or nothing");
 
-    private void CheckTogether(YamlNode root, ImmutableArray<ClusterNode>.Builder nodes)
+    private void CheckConsistency(YamlNode root, ImmutableArray<ClusterNode>.Builder nodes)
     {
-        if (_errors.Any)
+        if (_errors.HasErrors)
         {
             return;
         }

@@ -33,7 +33,7 @@ internal sealed class ClusterDatabase
         {
             Log = Log,
             MayRead = () => Lease.IsValid,
-            Lost = (partition, outcome) => PartitionLost?.Invoke(partition, outcome),
+            OnLost = (partition, outcome) => PartitionLost?.Invoke(partition, outcome),
             KeepsScheduler = keepsScheduler,
         };
 }

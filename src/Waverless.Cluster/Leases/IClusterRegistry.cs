@@ -69,16 +69,16 @@ internal sealed record RegistryView(
 
 /// <summary>A node in the registry.</summary>
 /// <param name="Node">Id, address and roles.</param>
-/// <param name="Life">
+/// <param name="Generation">
 /// Counter that increases each time other nodes remove this node from the cluster.
 /// </param>
-/// <param name="Beat">Counter that increases each time the node renews its registration.</param>
+/// <param name="Heartbeat">Counter that increases each time the node renews its registration.</param>
 /// <param name="IsReady">Whether the node may receive shards.</param>
 /// <param name="IsLeaving">Whether the node is being taken out of service.</param>
 internal sealed record RegisteredNode(
     ClusterNode Node,
-    long Life,
-    long Beat,
+    long Generation,
+    long Heartbeat,
     bool IsReady,
     bool IsLeaving = false
 )

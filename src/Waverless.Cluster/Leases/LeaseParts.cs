@@ -19,7 +19,7 @@ internal sealed record LeaseParts
 
     public required PartitionOwners Owners { get; init; }
 
-    public required PeerBook Book { get; init; }
+    public required PeerDirectory PeerDirectory { get; init; }
 
     public required SwimMembership Members { get; init; }
 
@@ -33,7 +33,7 @@ internal sealed record LeaseParts
     public required Action<PartitionId> Arrived { get; init; }
 
     /// <summary>Restarts all loops that watch the cluster's metadata.</summary>
-    public required MetadataRestartSignal Life { get; init; }
+    public required MetadataRestartSignal RestartSignal { get; init; }
 
     /// <summary>Starts background work on the node's scheduler.</summary>
     public required Action<Func<Task>> Start { get; init; }

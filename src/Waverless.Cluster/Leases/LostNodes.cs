@@ -10,7 +10,7 @@ internal sealed class LostNodes
     /// Maximum time between two reads of the node registrations. A longer gap restarts the renewal
     /// timeout of every node, because a database outage may have prevented renewals.
     /// </summary>
-    private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxReadInterval = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<NodeId, (RegisteredNode Node, TimeSpan Since)> _seen = [];
     private TimeSpan _last;
@@ -28,7 +28,7 @@ internal sealed class LostNodes
         TimeSpan received
     )
     {
-        var hasGap = received - _last > GapMax;
+        var hasGap = received - _last > MaxReadInterval;
         _last = received;
         var lost = new List<RegisteredNode>();
         var present = new HashSet<NodeId>();
@@ -38,7 +38,7 @@ internal sealed class LostNodes
             if (
                 hasGap
                 || !_seen.TryGetValue(node.Id, out var seen)
-                || (seen.Node.Life, seen.Node.Beat) != (node.Life, node.Beat)
+                || (seen.Node.Generation, seen.Node.Heartbeat) != (node.Generation, node.Heartbeat)
             )
             {
                 _seen[node.Id] = (node, received);
@@ -58,6 +58,6 @@ internal sealed class LostNodes
     }
 
     /// <summary>Returns the time since a node was last seen to renew its registration.</summary>
-    public TimeSpan SilenceOf(NodeId node) =>
+    public TimeSpan TimeSinceRenewal(NodeId node) =>
         _seen.TryGetValue(node, out var seen) ? _last - seen.Since : TimeSpan.Zero;
 }

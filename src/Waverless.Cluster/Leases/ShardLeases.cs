@@ -13,22 +13,22 @@ namespace Waverless.Cluster.Leases;
 /// </summary>
 internal sealed class ShardLeases
 {
-    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum time that a starting node waits for the shards that it owns.</summary>
-    private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// A node that has not renewed its lease for this long is not assigned any new shards. The node
     /// does not count as lost yet.
     /// </summary>
-    private static readonly TimeSpan DoubtfulAfter = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SuspectTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// Timeout for the database operations of the lease renewal loop, except the renewal itself. The
     /// open transaction of a failed node can block these operations.
     /// </summary>
-    private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(2);
 
     private readonly LeaseParts _parts;
     private readonly ClusterDatabase _database;
@@ -42,7 +42,7 @@ internal sealed class ShardLeases
     private TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RegistryView? _view;
     private string? _server;
-    private long _life;
+    private long _generation;
     private TimeSpan? _renewed;
     private bool _isReachable = true;
     private volatile bool _isLeaving;
@@ -52,7 +52,7 @@ internal sealed class ShardLeases
         _parts = parts;
         _database = parts.Database;
         _owners = parts.Owners;
-        _owners.ClosesGained = true;
+        _owners.DefersNewShards = true;
         _release = new ShardRelease(parts);
         _loader = new ShardLoader(parts, _release.IsReleasing);
         _database.PartitionLost += OnLost;
@@ -61,11 +61,11 @@ internal sealed class ShardLeases
     /// <summary>
     /// The reason why the node cannot serve its data. Null if it can.
     /// </summary>
-    public DataConcern? Concern =>
+    public DataAlert? Alert =>
         _database.Lease.IsValid
             ? null
-            : new DataConcern(
-                DataConcern.DatabaseUnreachable,
+            : new DataAlert(
+                DataAlert.DatabaseUnreachable,
                 "The node has been unable to reach the database for "
                     + $"{NodeLease.Validity.TotalSeconds:0} s. It serves no data "
                     + "until the database is reachable again."
@@ -79,7 +79,7 @@ internal sealed class ShardLeases
         await using var timer = _parts.Time.CreateTimer(
             static state => ((TaskCompletionSource)state!).TrySetResult(),
             _started,
-            StartMax,
+            StartTimeout,
             Timeout.InfiniteTimeSpan
         );
         await _started.Task;
@@ -132,7 +132,7 @@ internal sealed class ShardLeases
         await _database.Registry.BeginLeaveAsync(node, ct);
         while (_view is { } view && view.Shards.Any(shard => shard.Node == node))
         {
-            await Task.Delay(RenewEvery / 10, _parts.Time, ct);
+            await Task.Delay(RenewInterval / 10, _parts.Time, ct);
         }
     }
 
@@ -181,13 +181,13 @@ internal sealed class ShardLeases
             // The lease had expired, because the process was suspended or the database was
             // unavailable. Restart the metadata watches, because they may have ended without an
             // error.
-            _parts.Life.Renew();
+            _parts.RestartSignal.Restart();
         }
 
         _renewed = received;
-        Learn(view);
+        ApplyView(view);
 
-        // Extend the lease only after the call to Learn, which stops serving the shards that this
+        // Extend the lease only after the call to ApplyView, which stops serving the shards that this
         // node no longer owns.
         lease.Extend(sent);
         var lost = _lost.Find(view.Nodes, sent, received);
@@ -206,37 +206,37 @@ internal sealed class ShardLeases
         }
     }
 
-    private void Learn(RegistryView view)
+    private void ApplyView(RegistryView view)
     {
         _view = view;
         foreach (var node in view.Nodes)
         {
-            _parts.Book.Set(node.Node.Address);
+            _parts.PeerDirectory.Set(node.Node.Address);
         }
 
         _parts.Members.SetSeeds([.. view.Nodes.Select(node => node.Node.Address)]);
 
         var self = view.Nodes.First(node => node.Id == _owners.Self);
-        if (_life != 0 && self.Life != _life)
+        if (_generation != 0 && self.Generation != _generation)
         {
             LeaseLog.Removed(_parts.Logger, NodeLease.LossDelay);
         }
 
-        _life = self.Life;
+        _generation = self.Generation;
         if (self.IsLeaving)
         {
             _parts.Members.BeginLeave();
         }
 
         var owners = view.Shards.Select(shard => shard.Node).ToImmutableArray();
-        _owners.Learn(
+        _owners.TryUpdate(
             new PlacementMap((ulong)view.Version, owners[..PartitionOwners.MetadataShard])
             {
                 Coordinator = owners[PartitionOwners.MetadataShard],
             }
         );
-        _loader.Learn(view);
-        _release.Settle(view);
+        _loader.ApplyView(view);
+        _release.MarkReleased(view);
     }
 
     /// <summary>Returns the nodes that may receive shards.</summary>
@@ -244,7 +244,7 @@ internal sealed class ShardLeases
         view
             .Nodes.Where(node =>
                 node.IsReady
-                && _lost.SilenceOf(node.Id) < DoubtfulAfter
+                && _lost.TimeSinceRenewal(node.Id) < SuspectTimeout
                 && !(_isLeaving && node.Id == _owners.Self)
             )
             .Select(node => node.Node);
@@ -288,7 +288,7 @@ internal sealed class ShardLeases
     private Task AssignAsync(List<ShardChange> changes, RegisteredNode? lost) =>
         _database
             .Registry.AssignAsync(changes, lost, _parts.Stopping)
-            .WithinAsync(StepMax, _parts.Time, _parts.Stopping);
+            .WithinAsync(StepTimeout, _parts.Time, _parts.Stopping);
 
     /// <summary>
     /// If the database server has changed, reloads each partition whose local copy is ahead of the
@@ -299,7 +299,7 @@ internal sealed class ShardLeases
         if (_server is not null && _server != view.Server)
         {
             LeaseLog.ServerChanged(_parts.Logger);
-            await _loader.CheckAsync().WithinAsync(StepMax, _parts.Time, _parts.Stopping);
+            await _loader.CheckAsync().WithinAsync(StepTimeout, _parts.Time, _parts.Stopping);
         }
 
         _server = view.Server;
@@ -343,7 +343,7 @@ internal sealed class ShardLeases
             {
                 // Ignore the error. Each periodic lease renewal also reads the changes to the
                 // registry.
-                await Task.Delay(RenewEvery, _parts.Time, CancellationToken.None);
+                await Task.Delay(RenewInterval, _parts.Time, CancellationToken.None);
             }
             catch (OperationCanceledException)
             {
@@ -371,7 +371,7 @@ internal sealed class ShardLeases
         await using var timer = _parts.Time.CreateTimer(
             static state => ((TaskCompletionSource)state!).TrySetResult(),
             wake,
-            RenewEvery,
+            RenewInterval,
             Timeout.InfiniteTimeSpan
         );
         await wake.Task;

@@ -15,7 +15,7 @@ namespace Waverless.Cluster.Leases;
 internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 {
     private const int LoadsMax = 4;
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly IPartitionTransfer _transfer = (IPartitionTransfer)parts.Engine;
     private readonly ILoggedEngine _engine = (ILoggedEngine)parts.Engine;
@@ -24,7 +24,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
     // For each shard: its current epoch in the registry, and the epoch in which this node last loaded it.
     private readonly long[] _epochs = new long[IClusterRegistry.ShardCount];
-    private readonly long[] _loadedIn = new long[IClusterRegistry.ShardCount];
+    private readonly long[] _loadedEpochs = new long[IClusterRegistry.ShardCount];
 
     private volatile bool _hasStarted;
 
@@ -44,14 +44,14 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     /// Applies a new view of the cluster registry. If a loaded shard has had another owner in the
     /// meantime, this node stops serving the shard until it is reloaded.
     /// </summary>
-    public void Learn(RegistryView view)
+    public void ApplyView(RegistryView view)
     {
         lock (_gate)
         {
             for (var shard = 0; shard < view.Shards.Length; shard++)
             {
                 _epochs[shard] = view.Shards[shard].Epoch;
-                if (IsOwn(shard) && _loadedIn[shard] != _epochs[shard])
+                if (IsOwn(shard) && _loadedEpochs[shard] != _epochs[shard])
                 {
                     parts.Owners.Close(shard);
                 }
@@ -66,7 +66,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public void Signal()
     {
         if (
-            (ClosedShards().Count > 0 || Foreign().Any())
+            (ClosedShards().Count > 0 || ForeignPartitions().Any())
             && Interlocked.Exchange(ref _state, 2) == 0
         )
         {
@@ -84,7 +84,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         // would look as if the database had lost it.
         var expected = parts.Engine.Partitions.ToDictionary(
             static partition => partition,
-            partition => _transfer.LastOf(partition).Number
+            partition => _transfer.LastRevisionOf(partition).Number
         );
         foreach (var head in await parts.Database.Log.FindAsync(own, parts.Stopping))
         {
@@ -116,7 +116,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         ];
 
     /// <summary>Returns the partitions that other nodes own and of which this node has a copy.</summary>
-    private IEnumerable<PartitionId> Foreign() =>
+    private IEnumerable<PartitionId> ForeignPartitions() =>
         parts.Engine.Partitions.Where(partition =>
             !parts.Owners.IsLocal(partition) && !isReleasing(PartitionOwners.ShardOf(partition))
         );
@@ -134,7 +134,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
             catch (Exception failure) when (!parts.Stopping.IsCancellationRequested)
             {
                 LeaseLog.LoadFailed(parts.Logger, failure.Message);
-                await Task.Delay(RetryPause, parts.Time, CancellationToken.None);
+                await Task.Delay(RetryDelay, parts.Time, CancellationToken.None);
                 Interlocked.Exchange(ref _state, 2);
             }
         } while (
@@ -145,7 +145,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
     private void DeleteForeign()
     {
-        foreach (var partition in Foreign().ToList())
+        foreach (var partition in ForeignPartitions().ToList())
         {
             _transfer.Delete(partition);
             Forget(partition);
@@ -224,7 +224,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         lock (_gate)
         {
             _transfer.Unfence(shard);
-            _loadedIn[shard] = epoch;
+            _loadedEpochs[shard] = epoch;
             if (epoch == _epochs[shard])
             {
                 parts.Owners.Open(shard);

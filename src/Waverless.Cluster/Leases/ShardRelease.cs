@@ -17,13 +17,13 @@ internal sealed class ShardRelease(LeaseParts parts)
     /// Maximum time that a release waits for running events. Events that take longer run again on
     /// the new owner.
     /// </summary>
-    private static readonly TimeSpan QuietMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
     private readonly IPartitionTransfer _transfer = (IPartitionTransfer)parts.Engine;
     private readonly bool[] _isReleasing = new bool[IClusterRegistry.ShardCount];
 
     // For each shard, the epoch in which this node handed it over. 0 if no handover is pending.
-    private readonly long[] _givenIn = new long[IClusterRegistry.ShardCount];
+    private readonly long[] _releaseEpochs = new long[IClusterRegistry.ShardCount];
     private int _isRunning;
 
     /// <summary>
@@ -38,14 +38,14 @@ internal sealed class ShardRelease(LeaseParts parts)
     /// Marks shards as released once the cluster registry shows their new owner. This node does not
     /// reload a shard while the shard is being released.
     /// </summary>
-    public void Settle(RegistryView view)
+    public void MarkReleased(RegistryView view)
     {
         for (var shard = 0; shard < view.Shards.Length; shard++)
         {
-            var epoch = Volatile.Read(ref _givenIn[shard]);
+            var epoch = Volatile.Read(ref _releaseEpochs[shard]);
             if (epoch != 0 && view.Shards[shard].Epoch > epoch)
             {
-                Volatile.Write(ref _givenIn[shard], 0);
+                Volatile.Write(ref _releaseEpochs[shard], 0);
                 Volatile.Write(ref _isReleasing[shard], false);
             }
         }
@@ -106,7 +106,7 @@ internal sealed class ShardRelease(LeaseParts parts)
         LeaseLog.Released(parts.Logger, changes.Count);
         foreach (var change in changes)
         {
-            Volatile.Write(ref _givenIn[change.Shard], change.Epoch);
+            Volatile.Write(ref _releaseEpochs[change.Shard], change.Epoch);
         }
     }
 
@@ -126,7 +126,7 @@ internal sealed class ShardRelease(LeaseParts parts)
                 && parts.Owners.IsServed(partition)
             )
             .ToList();
-        List<Task> holds = [.. partitions.Select(p => parts.Events.HoldAsync(p, QuietMax))];
+        List<Task> holds = [.. partitions.Select(p => parts.Events.HoldAsync(p, DrainTimeout))];
         foreach (var hold in holds)
         {
             await hold;

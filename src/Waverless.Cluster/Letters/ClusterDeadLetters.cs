@@ -19,7 +19,7 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
         CancellationToken ct = default
     )
     {
-        var pages = await AskAllAsync(node => Of(node).ListAsync(query, ct));
+        var pages = await RequestAllAsync(node => Of(node).ListAsync(query, ct));
         var merged = MergedDeadLetters.Of(pages, query.Limit);
         return new DeadLetterPage([.. merged.Letters.Select(item => item.Letter)], merged.Next);
     }
@@ -36,12 +36,15 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     public async ValueTask<int> ReplayAllAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
-    ) => (await AskAllAsync(node => Of(node).ReplayAllAsync(query, ct))).Sum(item => item.Answer);
+    ) =>
+        (await RequestAllAsync(node => Of(node).ReplayAllAsync(query, ct))).Sum(item =>
+            item.Answer
+        );
 
     public async ValueTask<int> DropAllAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
-    ) => (await AskAllAsync(node => Of(node).DropAllAsync(query, ct))).Sum(item => item.Answer);
+    ) => (await RequestAllAsync(node => Of(node).DropAllAsync(query, ct))).Sum(item => item.Answer);
 
     private IDeadLetters HomeOf(DeadLetterId id) => Of(cluster.Homes.HomeOf(id.Partition));
 
@@ -49,7 +52,7 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
     /// Sends a request to every available node, including this one. The result lacks the dead letters
     /// of nodes that are down.
     /// </summary>
-    private async ValueTask<(NodeId Node, T Answer)[]> AskAllAsync<T>(
+    private async ValueTask<(NodeId Node, T Answer)[]> RequestAllAsync<T>(
         Func<NodeId, ValueTask<T>> ask
     )
     {

@@ -19,9 +19,9 @@ internal sealed class DeadLetterRequests(IDeadLetters letters)
     private const int PageBytesMax = 2 * 1024 * 1024;
 
     public void Serve(PeerRequests requests) =>
-        requests.OnRequest(ClusterMessages.DeadLetters, DeadLetterRequest.Parser, AnswerAsync);
+        requests.OnRequest(ClusterMessages.DeadLetters, DeadLetterRequest.Parser, HandleAsync);
 
-    private async ValueTask<TransportReply> AnswerAsync(
+    private async ValueTask<TransportReply> HandleAsync(
         NodeId from,
         DeadLetterRequest request,
         TimeSpan? timeout,
@@ -32,9 +32,9 @@ internal sealed class DeadLetterRequests(IDeadLetters letters)
         {
             var reply =
                 request.HasId && DeadLetterId.TryParse(request.Id, out var id)
-                    ? await AnswerAsync(request.Action, id, ct)
+                    ? await HandleAsync(request.Action, id, ct)
                 : !request.HasId && DeadLetterCodec.Decode(request.Filter ?? new()) is { } query
-                    ? await AnswerAsync(request.Action, query, ct)
+                    ? await HandleAsync(request.Action, query, ct)
                 : null;
             return reply is null
                 ? PeerCodec.Refuse(
@@ -49,7 +49,7 @@ internal sealed class DeadLetterRequests(IDeadLetters letters)
         }
     }
 
-    private async ValueTask<DeadLetterReply?> AnswerAsync(
+    private async ValueTask<DeadLetterReply?> HandleAsync(
         Action action,
         DeadLetterId id,
         CancellationToken ct
@@ -74,7 +74,7 @@ internal sealed class DeadLetterRequests(IDeadLetters letters)
         }
     }
 
-    private async ValueTask<DeadLetterReply?> AnswerAsync(
+    private async ValueTask<DeadLetterReply?> HandleAsync(
         Action action,
         DeadLetterQuery query,
         CancellationToken ct

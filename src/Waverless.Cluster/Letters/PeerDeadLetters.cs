@@ -14,16 +14,16 @@ namespace Waverless.Cluster.Letters;
 internal sealed class PeerDeadLetters(NodeId node, PeerClient peers) : IDeadLetters
 {
     /// <summary>Timeout for requests that read a page or change one dead letter.</summary>
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan ChangeWithin = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(5);
 
     public async ValueTask<DeadLetterPage> ListAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
     )
     {
-        var reply = await AskAsync(Action.List, query, AnswerWithin, ct);
+        var reply = await RequestAsync(Action.List, query, ResponseTimeout, ct);
         var letters = reply.Letters.Select(DeadLetterCodec.Decode).OfType<DeadLetter>().ToList();
         return new DeadLetterPage(
             letters,
@@ -33,27 +33,27 @@ internal sealed class PeerDeadLetters(NodeId node, PeerClient peers) : IDeadLett
 
     public async ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default)
     {
-        var reply = await AskAsync(Action.List, id, ct);
+        var reply = await RequestAsync(Action.List, id, ct);
         return reply.Letters.Count == 0 ? null : DeadLetterCodec.Decode(reply.Letters[0]);
     }
 
     public async ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default) =>
-        (await AskAsync(Action.Replay, id, ct)).Count > 0;
+        (await RequestAsync(Action.Replay, id, ct)).Count > 0;
 
     public async ValueTask<bool> DropAsync(DeadLetterId id, CancellationToken ct = default) =>
-        (await AskAsync(Action.Drop, id, ct)).Count > 0;
+        (await RequestAsync(Action.Drop, id, ct)).Count > 0;
 
     public async ValueTask<int> ReplayAllAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
-    ) => (await AskAsync(Action.Replay, query, ChangeWithin, ct)).Count;
+    ) => (await RequestAsync(Action.Replay, query, ChangeTimeout, ct)).Count;
 
     public async ValueTask<int> DropAllAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
-    ) => (await AskAsync(Action.Drop, query, ChangeWithin, ct)).Count;
+    ) => (await RequestAsync(Action.Drop, query, ChangeTimeout, ct)).Count;
 
-    private ValueTask<DeadLetterReply> AskAsync(
+    private ValueTask<DeadLetterReply> RequestAsync(
         Action action,
         DeadLetterQuery query,
         TimeSpan timeout,
@@ -61,22 +61,22 @@ internal sealed class PeerDeadLetters(NodeId node, PeerClient peers) : IDeadLett
     )
     {
         var filter = DeadLetterCodec.Encode(query);
-        return AskAsync(new() { Action = action, Filter = filter }, timeout, ct);
+        return RequestAsync(new() { Action = action, Filter = filter }, timeout, ct);
     }
 
-    private ValueTask<DeadLetterReply> AskAsync(
+    private ValueTask<DeadLetterReply> RequestAsync(
         Action action,
         DeadLetterId id,
         CancellationToken ct
-    ) => AskAsync(new() { Action = action, Id = id.ToString() }, AnswerWithin, ct);
+    ) => RequestAsync(new() { Action = action, Id = id.ToString() }, ResponseTimeout, ct);
 
-    private async ValueTask<DeadLetterReply> AskAsync(
+    private async ValueTask<DeadLetterReply> RequestAsync(
         DeadLetterRequest request,
         TimeSpan timeout,
         CancellationToken ct
     )
     {
-        var answer = await peers.AskAsync(
+        var answer = await peers.RequestAsync(
             node,
             ClusterMessages.DeadLetters,
             request,

@@ -10,10 +10,10 @@ namespace Waverless.Cluster.Loads;
 internal sealed class ClusterLoads(IMembership members, FunctionStatisticsTable characters)
 {
     private readonly byte[] _body = new byte[LoadReport.BytesMax];
-    private readonly Dictionary<NodeId, Heard> _heard = [];
-    private byte[] _told = [];
+    private readonly Dictionary<NodeId, ReceivedLoad> _received = [];
+    private byte[] _lastSent = [];
     private int _unchanged;
-    private int _silent;
+    private int _skipped;
 
     /// <summary>Number of reports that could not be read.</summary>
     public long Malformed { get; private set; }
@@ -22,63 +22,63 @@ internal sealed class ClusterLoads(IMembership members, FunctionStatisticsTable 
     /// Reports the load to the other nodes, unless the load is unchanged or the next report is not
     /// due yet.
     /// </summary>
-    public void Tell(NodeLoad load, int nodes)
+    public void Publish(NodeLoad load, int nodes)
     {
-        if (++_silent * LoadLimits.NodesPerPulse < nodes)
+        if (++_skipped * LoadLimits.NodesPerSample < nodes)
         {
             return;
         }
 
-        _silent = 0;
+        _skipped = 0;
         var length = LoadCodec.Write(load, _body);
         var room = Math.Clamp(
-            CharacterLimits.ReportBytesMax * LoadLimits.NodesPerPulse / Math.Max(1, nodes),
-            CharacterLimits.ReportBytesMin,
-            CharacterLimits.ReportBytesMax
+            StatisticsLimits.ReportBytesMax * LoadLimits.NodesPerSample / Math.Max(1, nodes),
+            StatisticsLimits.ReportBytesMin,
+            StatisticsLimits.ReportBytesMax
         );
         room = Math.Min(room, _body.Length - length);
-        var news = characters.Tell(_body.AsSpan(length, room));
-        var isSame = news == 0 && _body.AsSpan(0, length).SequenceEqual(_told);
+        var news = characters.WriteReport(_body.AsSpan(length, room));
+        var isSame = news == 0 && _body.AsSpan(0, length).SequenceEqual(_lastSent);
         if (isSame && ++_unchanged < LoadLimits.UnchangedMax)
         {
             return;
         }
 
         _unchanged = 0;
-        _told = _body.AsSpan(0, length).ToArray();
+        _lastSent = _body.AsSpan(0, length).ToArray();
         members.Report(_body.AsMemory(0, length + news));
     }
 
     /// <summary>
     /// Reads the new reports of the other nodes, and removes the reports of nodes that have left.
     /// </summary>
-    public void Hear(MembershipView view)
+    public void ReadReports(MembershipView view)
     {
         foreach (var member in view.Members)
         {
             if (members.LoadOf(member.Id) is { } report)
             {
-                Hear(member.Id, report);
+                ReadReports(member.Id, report);
             }
         }
 
-        if (_heard.Count > view.Members.Length)
+        if (_received.Count > view.Members.Length)
         {
-            foreach (var gone in _heard.Keys.Where(id => view.Find(id) is null).ToList())
+            foreach (var gone in _received.Keys.Where(id => view.Find(id) is null).ToList())
             {
-                _heard.Remove(gone);
+                _received.Remove(gone);
             }
         }
     }
 
     /// <summary>Returns the nodes that accept invocations, with their last reported load.</summary>
     public ClusterSnapshot SnapshotOf(MembershipView view, ulong epoch) =>
-        new(epoch, [.. view.Members.Where(TakesWork).Select(member => ViewOf(member))]);
+        new(epoch, [.. view.Members.Where(AcceptsWork).Select(member => ViewOf(member))]);
 
-    private bool TakesWork(Member member) =>
+    private bool AcceptsWork(Member member) =>
         member is { State: MemberState.Alive or MemberState.Suspect, Profile.IsLeaving: false }
         && member.Profile.Roles.HasFlag(NodeRoles.Worker)
-        && !(_heard.TryGetValue(member.Id, out var heard) && heard.Load.IsDraining);
+        && !(_received.TryGetValue(member.Id, out var heard) && heard.Load.IsDraining);
 
     private NodeView ViewOf(Member member)
     {
@@ -86,15 +86,15 @@ internal sealed class ClusterLoads(IMembership members, FunctionStatisticsTable 
         {
             IsSuspected = member.State == MemberState.Suspect,
         };
-        return _heard.TryGetValue(member.Id, out var heard) && heard.Boot == member.Boot
-            ? heard.Load.On(node, heard.Counter)
+        return _received.TryGetValue(member.Id, out var heard) && heard.Boot == member.Boot
+            ? heard.Load.ApplyTo(node, heard.Counter)
             : node;
     }
 
-    private void Hear(NodeId node, LoadReport report)
+    private void ReadReports(NodeId node, LoadReport report)
     {
         if (
-            _heard.TryGetValue(node, out var heard)
+            _received.TryGetValue(node, out var heard)
             && (report.Boot, report.Counter).CompareTo((heard.Boot, heard.Counter)) <= 0
         )
         {
@@ -108,12 +108,12 @@ internal sealed class ClusterLoads(IMembership members, FunctionStatisticsTable 
             return;
         }
 
-        _heard[node] = new Heard(report.Boot, report.Counter, load);
-        if (node != members.Local.Id && !characters.Hear(body))
+        _received[node] = new ReceivedLoad(report.Boot, report.Counter, load);
+        if (node != members.Local.Id && !characters.TryMergeReport(body))
         {
             Malformed++;
         }
     }
 
-    private sealed record Heard(ulong Boot, ulong Counter, NodeLoad Load);
+    private sealed record ReceivedLoad(ulong Boot, ulong Counter, NodeLoad Load);
 }

@@ -29,15 +29,15 @@ internal static class LoadCodec
     {
         var writer = new ByteWriter(room);
         var fits =
-            writer.TryByte(Version)
-            && writer.TryByte(load.IsDraining ? Draining : (byte)0)
-            && writer.TryNumber((ulong)load.Slots)
-            && writer.TryNumber((ulong)load.Active)
-            && writer.TryNumber((ulong)load.Queued)
-            && writer.TrySingle(load.BacklogMs)
-            && writer.TryByte(Share(load.Usage.Cpu))
-            && writer.TryByte(Share(load.Usage.Memory))
-            && TryWarm(ref writer, load.Warm);
+            writer.TryWriteByte(Version)
+            && writer.TryWriteByte(load.IsDraining ? Draining : (byte)0)
+            && writer.TryWriteNumber((ulong)load.Slots)
+            && writer.TryWriteNumber((ulong)load.Active)
+            && writer.TryWriteNumber((ulong)load.Queued)
+            && writer.TryWriteSingle(load.BacklogMs)
+            && writer.TryWriteByte(EncodeFraction(load.Usage.Cpu))
+            && writer.TryWriteByte(EncodeFraction(load.Usage.Memory))
+            && TryWriteWarmApps(ref writer, load.Warm);
         return fits ? writer.Position : 0;
     }
 
@@ -73,7 +73,7 @@ internal static class LoadCodec
             return false;
         }
 
-        if (!TryWarm(ref from, out var warm))
+        if (!TryWriteWarmApps(ref from, out var warm))
         {
             return false;
         }
@@ -91,12 +91,12 @@ internal static class LoadCodec
         return true;
     }
 
-    private static byte Share(float share) => (byte)(Math.Clamp(share, 0, 1) * 255);
+    private static byte EncodeFraction(float share) => (byte)(Math.Clamp(share, 0, 1) * 255);
 
-    private static bool TryWarm(ref ByteWriter writer, WarmApps warm)
+    private static bool TryWriteWarmApps(ref ByteWriter writer, WarmApps warm)
     {
-        var apps = warm.Most(LoadLimits.WarmAppsMax);
-        if (!writer.TryByte((byte)apps.Length))
+        var apps = warm.Top(LoadLimits.WarmAppsMax);
+        if (!writer.TryWriteByte((byte)apps.Length))
         {
             return false;
         }
@@ -105,13 +105,13 @@ internal static class LoadCodec
         {
             for (var shift = 32; shift < 64; shift += 8)
             {
-                if (!writer.TryByte((byte)(hash >> shift)))
+                if (!writer.TryWriteByte((byte)(hash >> shift)))
                 {
                     return false;
                 }
             }
 
-            if (!writer.TryByte((byte)Math.Min(instances, byte.MaxValue)))
+            if (!writer.TryWriteByte((byte)Math.Min(instances, byte.MaxValue)))
             {
                 return false;
             }
@@ -120,7 +120,7 @@ internal static class LoadCodec
         return true;
     }
 
-    private static bool TryWarm(ref ReadOnlySpan<byte> from, out WarmApps warm)
+    private static bool TryWriteWarmApps(ref ReadOnlySpan<byte> from, out WarmApps warm)
     {
         const int Bytes = sizeof(uint) + 1;
         warm = WarmApps.None;

@@ -26,17 +26,17 @@ internal sealed class WarmRequests(
 {
     public void Serve(PeerRequests requests)
     {
-        chains.Place = PlaceOf;
-        chains.Ask = (node, app) =>
+        chains.FindNode = PlaceOf;
+        chains.RequestWarmup = (node, app) =>
             peers.Post(node, ClusterMessages.Warm, new StringValue { Value = app });
-        requests.OnPost(ClusterMessages.Warm, Asked);
+        requests.OnPost(ClusterMessages.Warm, HandleAsync);
     }
 
-    private ValueTask Asked(NodeId from, TransportMessage message)
+    private ValueTask HandleAsync(NodeId from, TransportMessage message)
     {
         try
         {
-            chains.Asks(StringValue.Parser.ParseFrom(message.Body).Value);
+            chains.OnWarmupRequest(StringValue.Parser.ParseFrom(message.Body).Value);
         }
         catch (InvalidProtocolBufferException)
         {

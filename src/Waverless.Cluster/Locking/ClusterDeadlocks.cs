@@ -22,9 +22,9 @@ internal sealed class ClusterDeadlocks(
     CancellationToken stopping
 )
 {
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
-    private HashSet<(ulong BootId, ulong Number)> _before = [];
+    private HashSet<(ulong BootId, ulong Number)> _previousWaits = [];
 
     /// <summary>
     /// Returns the invocations of this node that must stop waiting for a lock to resolve a deadlock.
@@ -37,7 +37,9 @@ internal sealed class ClusterDeadlocks(
         Func<List<LockWait>> readOwn
     )
     {
-        var others = view().Nodes.Where(node => node.Id != self).Select(node => AskAsync(node.Id));
+        var others = view()
+            .Nodes.Where(node => node.Id != self)
+            .Select(node => GetWaitsAsync(node.Id));
         var replies = await Task.WhenAll(others.ToList());
 
         // All nodes sort the lock waits in the same order, so that they choose the same deadlock victims.
@@ -46,12 +48,12 @@ internal sealed class ClusterDeadlocks(
             .Concat(readOwn())
             .OrderBy(wait => wait.Id)
             .ToList();
-        var known = _before;
-        _before = [.. waits.Select(wait => wait.Id)];
+        var known = _previousWaits;
+        _previousWaits = [.. waits.Select(wait => wait.Id)];
         waits.RemoveAll(wait => !known.Contains(wait.Id));
 
         var found = new List<(InvocationRef, string)>();
-        while (LockWait.FindCircle(waits) is { } circle)
+        while (LockWait.FindCycle(waits) is { } circle)
         {
             var victim = circle.MaxBy(wait => wait.Id)!;
             waits.Remove(victim);
@@ -64,14 +66,14 @@ internal sealed class ClusterDeadlocks(
         return found;
     }
 
-    private async Task<List<LockWait>> AskAsync(NodeId node)
+    private async Task<List<LockWait>> GetWaitsAsync(NodeId node)
     {
-        var answer = await peers.AskAsync(
+        var answer = await peers.RequestAsync(
             node,
             ClusterMessages.LockWaits,
             new LockWaitsRequest(),
             LockWaitsReply.Parser,
-            AnswerTimeout,
+            ResponseTimeout,
             stopping
         );
 

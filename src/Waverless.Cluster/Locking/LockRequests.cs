@@ -24,16 +24,16 @@ internal sealed class LockRequests(
     /// Maximum time that this node waits for a lock before it replies. If the lock was not granted by
     /// then, the requesting node repeats its request.
     /// </summary>
-    private static readonly TimeSpan AnswerAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Time after which a waiting lock request is removed from its queue if the requesting node has not
     /// repeated it.
     /// </summary>
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(ulong Boot, ulong Hold), RemoteLockRequest> _given = [];
+    private readonly Dictionary<(ulong Boot, ulong Hold), RemoteLockRequest> _requests = [];
 
     public void Serve(PeerRequests requests)
     {
@@ -54,12 +54,12 @@ internal sealed class LockRequests(
         CancellationToken ct
     )
     {
-        if (partitions.Refuse(request.Target) is { } refusal)
+        if (partitions.FindRefusal(request.Target) is { } refusal)
         {
             return PeerCodec.Refuse(refusal);
         }
 
-        if (request.Hold is not { Hold: not 0 } hold || !IsLease(request.LeaseMs))
+        if (request.Hold is not { Hold: not 0 } hold || !IsValidLease(request.LeaseMs))
         {
             return PeerCodec.Refuse(
                 Refusal.Types.Code.Malformed,
@@ -71,7 +71,7 @@ internal sealed class LockRequests(
         try
         {
             given = FindOrBegin((hold.BootId, hold.Hold), request);
-            await given.Taken.WithinAsync(AnswerAfter, time, ct);
+            await given.Taken.WithinAsync(LongPollTimeout, time, ct);
             if (await given.Taken)
             {
                 return PeerCodec.Reply(
@@ -86,7 +86,7 @@ internal sealed class LockRequests(
 
             // The partition has moved in the meantime.
             return PeerCodec.Refuse(
-                partitions.Refuse(request.Target)
+                partitions.FindRefusal(request.Target)
                     ?? new Refusal { Code = Refusal.Types.Code.NotReady }
             );
         }
@@ -117,7 +117,7 @@ internal sealed class LockRequests(
         }
     }
 
-    private static bool IsLease(long milliseconds) =>
+    private static bool IsValidLease(long milliseconds) =>
         milliseconds >= 0 && milliseconds <= (long)TimeSpan.FromHours(24).TotalMilliseconds;
 
     /// <summary>Returns the lock request with the given id. Queues the request if the id is new.</summary>
@@ -125,9 +125,9 @@ internal sealed class LockRequests(
     {
         lock (_lock)
         {
-            if (_given.TryGetValue(id, out var known))
+            if (_requests.TryGetValue(id, out var known))
             {
-                known.Asked = time.GetTimestamp();
+                known.LastRequestedAt = time.GetTimestamp();
                 return known;
             }
 
@@ -140,12 +140,12 @@ internal sealed class LockRequests(
             var lease =
                 request.LeaseMs > 0 ? TimeSpan.FromMilliseconds(request.LeaseMs) : LockLeases.Lease;
             var mode = request.IsShared ? LockMode.Read : LockMode.Write;
-            var holder = locks.RequestHere(name, mode, lease);
-            holder.AskedBy = request.Function is { Length: > 0 } function ? function : null;
+            var holder = locks.RequestLocal(name, mode, lease);
+            holder.RequestedBy = request.Function is { Length: > 0 } function ? function : null;
             holder.RemoteChain = [.. request.Callers.Select(LockWaitCodec.Decode)];
             var given = new RemoteLockRequest(holder, time.GetTimestamp());
             holder.OnLost = () => Forget(id, given);
-            _given.Add(id, given);
+            _requests.Add(id, given);
             given.Taken = TakeAsync(id, given);
             return given;
         }
@@ -156,18 +156,18 @@ internal sealed class LockRequests(
         var isTaken = false;
         try
         {
-            var waiting = locks.WaitHereAsync(given.Holder, default).AsTask();
+            var waiting = locks.WaitLocalAsync(given.Holder, default).AsTask();
             while (!waiting.IsCompleted)
             {
                 try
                 {
-                    await waiting.WithinAsync(SilenceMax, time);
+                    await waiting.WithinAsync(IdleTimeout, time);
                 }
                 catch (TimeoutException)
                 {
-                    if (time.GetElapsedTime(given.Asked) > SilenceMax)
+                    if (time.GetElapsedTime(given.LastRequestedAt) > IdleTimeout)
                     {
-                        given.Holder.GiveUp();
+                        given.Holder.Cancel();
                     }
                 }
             }
@@ -196,14 +196,14 @@ internal sealed class LockRequests(
         CancellationToken ct
     )
     {
-        if (partitions.Refuse(request.Target) is { } refusal)
+        if (partitions.FindRefusal(request.Target) is { } refusal)
         {
             return PeerCodec.Refuse(refusal);
         }
 
         var given = Find(request.Hold);
         var isHeld = given is not null && locks.IsHeld(given.Holder);
-        if (isHeld && !await locks.RenewHereAsync(given!.Holder) && locks.IsHeld(given.Holder))
+        if (isHeld && !await locks.RenewLocalAsync(given!.Holder) && locks.IsHeld(given.Holder))
         {
             return PeerCodec.Refuse(
                 Refusal.Types.Code.NotReady,
@@ -230,7 +230,7 @@ internal sealed class LockRequests(
         if (Find(request.Hold) is { } given)
         {
             Forget((request.Hold.BootId, request.Hold.Hold), given);
-            given.Holder.GiveUp();
+            given.Holder.Cancel();
             if (request.RecordIsGone)
             {
                 locks.Release(given.Holder, recordIsGone: true);
@@ -248,7 +248,7 @@ internal sealed class LockRequests(
     {
         lock (_lock)
         {
-            return hold is null ? null : _given.GetValueOrDefault((hold.BootId, hold.Hold));
+            return hold is null ? null : _requests.GetValueOrDefault((hold.BootId, hold.Hold));
         }
     }
 
@@ -256,9 +256,9 @@ internal sealed class LockRequests(
     {
         lock (_lock)
         {
-            if (_given.GetValueOrDefault(id) == given)
+            if (_requests.GetValueOrDefault(id) == given)
             {
-                _given.Remove(id);
+                _requests.Remove(id);
             }
         }
     }
@@ -272,7 +272,7 @@ internal sealed class RemoteLockRequest(LockHolder holder, long now)
     public LockHolder Holder => holder;
 
     /// <summary>Timestamp at which the other node last asked for this lock.</summary>
-    public long Asked { get; set; } = now;
+    public long LastRequestedAt { get; set; } = now;
 
     /// <summary>
     /// Completes with true when the lock is held and recorded, or with false if this node does not

@@ -19,7 +19,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
         Func<List<LockWait>> readOwn
     ) => deadlocks.FindAsync(readOwn);
 
-    public bool IsHere(PartitionId partition) => home.Homes.IsLocal(partition);
+    public bool IsLocal(PartitionId partition) => home.Homes.IsLocal(partition);
 
     public async ValueTask<bool> AcquireAsync(LockHolder holder, CancellationToken ct)
     {
@@ -30,7 +30,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
             OwnerResponse<LockReply> answer;
             try
             {
-                answer = await home.AskAsync(
+                answer = await home.RequestAsync(
                     partition,
                     ClusterMessages.Lock,
                     target => new LockRequest
@@ -55,7 +55,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
                 throw;
             }
 
-            if (answer.IsHere)
+            if (answer.IsLocal)
             {
                 return false;
             }
@@ -86,7 +86,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
             {
                 throw new InvocationRefusedException(
                     InvocationStatus.Unavailable,
-                    $"'{key}' cannot be locked: {answer.Why ?? answer.Failure?.Message}"
+                    $"'{key}' cannot be locked: {answer.Reason ?? answer.Failure?.Message}"
                 );
             }
         }
@@ -94,7 +94,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
     public async ValueTask<bool?> RenewAsync(LockHolder holder)
     {
-        var answer = await home.AskAsync(
+        var answer = await home.RequestAsync(
             holder.Name.Partition,
             ClusterMessages.LockRenew,
             target => new LockRenewal { Target = target, Hold = HoldOf(holder) },
@@ -105,7 +105,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
         // If the key's partition has moved to this node, the lock is lost, because locks do not move
         // with their partition.
-        return answer.IsHere ? false
+        return answer.IsLocal ? false
             : answer.Reply is { } reply ? IsHeld(reply)
             : null;
     }
@@ -114,7 +114,7 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
     {
         // The request to release the lock is retried after a connection failure. Otherwise, other
         // callers would wait until the lock's lease expires.
-        await home.AskAsync(
+        await home.RequestAsync(
             holder.Name.Partition,
             ClusterMessages.LockRelease,
             target => new LockRelease
@@ -129,7 +129,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
         );
     }
 
-    private LockHold HoldOf(LockHolder holder) => new() { BootId = bootId, Hold = holder.Hold };
+    private LockHold HoldOf(LockHolder holder) =>
+        new() { BootId = bootId, Hold = holder.RequestId };
 
     private static bool IsHeld(LockReply reply) => reply.State == LockReply.Types.State.Held;
 }

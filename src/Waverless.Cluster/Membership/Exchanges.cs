@@ -18,7 +18,7 @@ internal sealed class Exchanges(
     Random random
 )
 {
-    private static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
     private const int SeedsAtOnce = 3;
 
     /// <summary>Nodes that this node contacts if they are not in its view.</summary>
@@ -58,11 +58,11 @@ internal sealed class Exchanges(
         messenger.SendView(message.From.Profile.Address, ClusterMessages.ExchangeReply);
 
     /// <summary>Exchanges views with a node that is new or has become reachable again.</summary>
-    public void Welcome(TimeSpan now, MemberEntry entry)
+    public void ExchangeWith(TimeSpan now, MemberEntry entry)
     {
-        if (entry.ExchangeAfter <= now)
+        if (entry.NextExchangeAt <= now)
         {
-            entry.ExchangeAfter = now + AgainAfter;
+            entry.NextExchangeAt = now + MinInterval;
             messenger.SendView(entry.Record.Profile.Address, ClusterMessages.Exchange);
         }
     }
@@ -94,7 +94,7 @@ internal sealed class Exchanges(
     {
         foreach (var gone in table.Pick(1, static entry => entry.Record.Health == MemberHealth.Out))
         {
-            prober.Try(gone.Record);
+            prober.Ping(gone.Record);
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
         var item = new Item(node, news);
         if (_items.TryGetValue(node, out var old))
         {
-            old.IsOld = true;
+            old.IsStale = true;
         }
 
         _items[node] = item;
@@ -35,7 +35,7 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
     {
         if (_items.Remove(node, out var item))
         {
-            item.IsOld = true;
+            item.IsStale = true;
         }
     }
 
@@ -52,13 +52,13 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
             var level = _bySent[sent];
             while (level.TryPeek(out var item))
             {
-                if (item.IsOld)
+                if (item.IsStale)
                 {
                     level.Dequeue();
                     continue;
                 }
 
-                var size = bytesOf(item.News);
+                var size = bytesOf(item.Update);
                 if (size > bytes && into.Count > first)
                 {
                     Requeue(moves, timesMax);
@@ -67,7 +67,7 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
 
                 bytes -= size;
                 level.Dequeue();
-                into.Add(new(item.Node, item.News));
+                into.Add(new(item.Node, item.Update));
                 moves.Add((sent + 1, item));
                 if (bytes <= 0)
                 {
@@ -109,8 +109,8 @@ internal sealed class GossipQueue<T>(Func<T, int> bytesOf)
     {
         public NodeId Node => node;
 
-        public T News => news;
+        public T Update => news;
 
-        public bool IsOld { get; set; }
+        public bool IsStale { get; set; }
     }
 }

@@ -15,7 +15,7 @@ internal interface IMembershipOutput
     void Changed(MemberRecord? before, MemberRecord after, string why);
 
     /// <summary>Called when a node was removed from the list of members.</summary>
-    void Forgotten(MemberRecord member);
+    void Removed(MemberRecord member);
 
     /// <summary>
     /// Called when a suspected node has proved that it is alive. <paramref name="after"/> is how long
@@ -30,7 +30,7 @@ internal interface IMembershipOutput
     /// Called when this node has refuted another node's report that this node is suspected or no
     /// longer running.
     /// </summary>
-    void Objected(MemberRecord accusation);
+    void SelfRefuted(MemberRecord accusation);
 
     /// <summary>
     /// Called when another process that uses the id of this node was started after this process.

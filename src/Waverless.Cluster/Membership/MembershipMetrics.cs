@@ -84,7 +84,7 @@ internal sealed class MembershipMetrics : IDisposable
     public void Changed(MemberState state) =>
         _changes.Add(1, new KeyValuePair<string, object?>("state", Name(state)));
 
-    public void Objected() => _objections.Add(1);
+    public void SelfRefuted() => _objections.Add(1);
 
     public void Malformed() => _malformed.Add(1);
 

@@ -21,20 +21,20 @@ internal sealed record MembershipOptions
 
     /// <summary>
     /// Minimum time that a node stays suspected before it is declared failed. Applies if
-    /// <see cref="SuspicionSharers"/> other nodes also suspect the node.
+    /// <see cref="SuspicionConfirmations"/> other nodes also suspect the node.
     /// </summary>
-    public TimeSpan SuspicionLow { get; init; } = TimeSpan.FromMilliseconds(1_500);
+    public TimeSpan MinSuspicionTimeout { get; init; } = TimeSpan.FromMilliseconds(1_500);
 
     /// <summary>
     /// Time that a node stays suspected before it is declared failed, if no other node confirms the
     /// suspicion. The time is longer in clusters of more than 50 nodes.
     /// </summary>
-    public TimeSpan SuspicionHigh { get; init; } = TimeSpan.FromMilliseconds(2_800);
+    public TimeSpan MaxSuspicionTimeout { get; init; } = TimeSpan.FromMilliseconds(2_800);
 
     /// <summary>
-    /// Number of other nodes that must also suspect a node for <see cref="SuspicionLow"/> to apply.
+    /// Number of other nodes that must also suspect a node for <see cref="MinSuspicionTimeout"/> to apply.
     /// </summary>
-    public int SuspicionSharers { get; init; } = 3;
+    public int SuspicionConfirmations { get; init; } = 3;
 
     /// <summary>
     /// Interval between gossip messages, which carry membership updates. Probes carry updates too.
@@ -54,7 +54,7 @@ internal sealed record MembershipOptions
     public int LoadRetransmits { get; init; } = 3;
 
     /// <summary>Maximum size in bytes of the updates in one message.</summary>
-    public int NewsBytesMax { get; init; } = 1_400;
+    public int UpdateBytesMax { get; init; } = 1_400;
 
     /// <summary>Maximum size in bytes of the load reports in one message.</summary>
     public int LoadBytesMax { get; init; } = 2_048;
@@ -77,7 +77,7 @@ internal sealed record MembershipOptions
     /// Time after which nodes that are down or have left are removed from the view. Seeds are never
     /// removed.
     /// </summary>
-    public TimeSpan RememberGone { get; init; } = TimeSpan.FromHours(24);
+    public TimeSpan DepartedRetention { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>Maximum number of nodes in a view. Further nodes are ignored and counted.</summary>
     public int MembersMax { get; init; } = 4_096;

@@ -11,7 +11,7 @@ namespace Waverless.Cluster.Membership;
 /// </summary>
 internal sealed class MembershipProtocol
 {
-    private static readonly TimeSpan ForgetPeriod = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PrunePeriod = TimeSpan.FromMinutes(1);
 
     private readonly MembershipOptions _options;
     private readonly MemberTable _table;
@@ -23,9 +23,9 @@ internal sealed class MembershipProtocol
     private readonly Prober _prober;
     private readonly Exchanges _exchanges;
     private readonly IMembershipOutput _output;
-    private readonly HashSet<NodeId> _heardGoodbye = [];
+    private readonly HashSet<NodeId> _leaveAcks = [];
     private TimeSpan _nextGossip;
-    private TimeSpan _nextForget;
+    private TimeSpan _nextPrune;
 
     public MembershipProtocol(
         MembershipOptions options,
@@ -53,13 +53,14 @@ internal sealed class MembershipProtocol
         );
         _prober = new Prober(options, _table, _self, _health, _messenger, _order, output)
         {
-            Failed = (now, claim) => _claims.Take(now, claim, accuses: true, "it did not respond"),
+            Failed = (now, claim) =>
+                _claims.Process(now, claim, accuses: true, "it did not respond"),
         };
         _exchanges = new Exchanges(options, _table, _self, _messenger, _prober, random)
         {
             Seeds = seeds,
         };
-        _claims.TryAgain = (_, entry) => _prober.Try(entry.Record);
+        _claims.Reprobe = (_, entry) => _prober.Ping(entry.Record);
     }
 
     public MemberRecord Self => _self.Record;
@@ -79,8 +80,8 @@ internal sealed class MembershipProtocol
     public long Ignored => _claims.Ignored;
 
     /// <summary>Whether enough other nodes have acknowledged that this node has left.</summary>
-    public bool IsGoodbyeHeard =>
-        _self.HasLeft && _heardGoodbye.Count >= Math.Min(2, _table.Present);
+    public bool IsLeaveAcknowledged =>
+        _self.HasLeft && _leaveAcks.Count >= Math.Min(2, _table.Present);
 
     /// <summary>
     /// The seed nodes. This node contacts any seed that is missing from its membership view. A seed
@@ -112,7 +113,7 @@ internal sealed class MembershipProtocol
             var due = _prober.Due;
             due = _exchanges.Due < due ? _exchanges.Due : due;
             due = _claims.Due is var suspicion && suspicion < due ? suspicion : due;
-            return !_messenger.News.IsEmpty && _nextGossip < due ? _nextGossip : due;
+            return !_messenger.Updates.IsEmpty && _nextGossip < due ? _nextGossip : due;
         }
     }
 
@@ -134,14 +135,14 @@ internal sealed class MembershipProtocol
 
         if (_self.HasLeft)
         {
-            SayGoodbye(now);
+            AnnounceLeave(now);
             return;
         }
 
         _claims.EndSuspicions(now);
         _prober.Tick(now);
         _exchanges.Tick(now);
-        if (now >= _nextGossip && !_messenger.News.IsEmpty)
+        if (now >= _nextGossip && !_messenger.Updates.IsEmpty)
         {
             _nextGossip = now + _options.GossipPeriod;
             foreach (var entry in _table.Pick(_options.GossipFanOut, static e => e.IsPresent))
@@ -155,10 +156,10 @@ internal sealed class MembershipProtocol
             }
         }
 
-        if (now >= _nextForget)
+        if (now >= _nextPrune)
         {
-            _nextForget = now + ForgetPeriod;
-            Forget(now);
+            _nextPrune = now + PrunePeriod;
+            Prune(now);
         }
     }
 
@@ -183,21 +184,21 @@ internal sealed class MembershipProtocol
         {
             if (kind == ClusterMessages.Ack)
             {
-                _heardGoodbye.Add(from);
+                _leaveAcks.Add(from);
             }
 
             return;
         }
 
         var known = Find(from)?.Record;
-        Take(now, message);
+        ApplyUpdates(now, message);
         if (from == _self.Id || _self.IsReplaced)
         {
             return;
         }
 
-        Answer(now, kind, message);
-        Greet(now, known, from);
+        Dispatch(now, kind, message);
+        ReconnectSender(now, known, from);
     }
 
     /// <summary>Reports this node's load to the other nodes.</summary>
@@ -222,17 +223,17 @@ internal sealed class MembershipProtocol
             var before = _self.Record;
             _self.Leave();
             _output.Changed(before, _self.Record, "requested by the node itself");
-            SayGoodbye(now);
+            AnnounceLeave(now);
         }
     }
 
-    private void Take(TimeSpan now, MembershipMessage message)
+    private void ApplyUpdates(TimeSpan now, MembershipMessage message)
     {
-        _claims.Take(now, message.From, accuses: true, "reported by the node itself");
+        _claims.Process(now, message.From, accuses: true, "reported by the node itself");
         var accuses = Find(message.From.Id) is { IsPresent: true };
-        foreach (var claim in message.News)
+        foreach (var claim in message.Updates)
         {
-            _claims.Take(now, claim, accuses, $"reported by node {message.From.Id}");
+            _claims.Process(now, claim, accuses, $"reported by node {message.From.Id}");
         }
 
         foreach (var (node, load) in message.Loads)
@@ -240,17 +241,17 @@ internal sealed class MembershipProtocol
             if (_table.TryGet(node, out var entry) && load.Overrides(entry.Load))
             {
                 entry.Load = load;
-                _messenger.PassOn(node, load);
+                _messenger.Forward(node, load);
             }
         }
     }
 
-    private void Answer(TimeSpan now, ushort kind, MembershipMessage message)
+    private void Dispatch(TimeSpan now, ushort kind, MembershipMessage message)
     {
         switch (kind)
         {
             case ClusterMessages.Ping:
-                OutbidIfOver(message.Boot);
+                RaiseBootIfEnded(message.Boot);
                 _prober.OnPing(message, Find(message.From.Id)?.Record);
                 break;
             case ClusterMessages.Ack:
@@ -278,18 +279,18 @@ internal sealed class MembershipProtocol
     /// earlier process of this node. That process has ended, because the current process is using its
     /// address.
     /// </summary>
-    private void OutbidIfOver(ulong boot)
+    private void RaiseBootIfEnded(ulong boot)
     {
         if (boot > _self.Record.Boot)
         {
             var before = _self.Record;
-            _self.Outbid(boot);
+            _self.RaiseBoot(boot);
             _claims.Announce();
             _output.Changed(before, _self.Record, "an earlier start had a higher boot number");
         }
     }
 
-    private void Greet(TimeSpan now, MemberRecord? known, NodeId from)
+    private void ReconnectSender(TimeSpan now, MemberRecord? known, NodeId from)
     {
         if (Find(from) is not { } entry)
         {
@@ -298,19 +299,19 @@ internal sealed class MembershipProtocol
 
         if (entry.Record.Health == MemberHealth.Out)
         {
-            if (entry.TryAfter <= now)
+            if (entry.NextPingAt <= now)
             {
-                entry.TryAfter = now + _options.ReconnectPeriod;
-                _prober.Try(entry.Record);
+                entry.NextPingAt = now + _options.ReconnectPeriod;
+                _prober.Ping(entry.Record);
             }
         }
         else if (entry.IsPresent && (known is null || !known.IsPresent))
         {
-            _exchanges.Welcome(now, entry);
+            _exchanges.ExchangeWith(now, entry);
         }
     }
 
-    private void SayGoodbye(TimeSpan now)
+    private void AnnounceLeave(TimeSpan now)
     {
         _nextGossip = now + _options.GossipPeriod;
         foreach (var entry in _table.Pick(_options.GossipFanOut, static e => e.IsPresent))
@@ -323,7 +324,7 @@ internal sealed class MembershipProtocol
         }
     }
 
-    private void Forget(TimeSpan now)
+    private void Prune(TimeSpan now)
     {
         for (var i = _table.All.Count - 1; i >= 0; i--)
         {
@@ -331,11 +332,11 @@ internal sealed class MembershipProtocol
             if (
                 !entry.IsPresent
                 && !Seeds.Any(seed => seed.Id == entry.Id)
-                && now - entry.Since > _options.RememberGone
+                && now - entry.Since > _options.DepartedRetention
             )
             {
                 _table.Remove(entry);
-                _output.Forgotten(entry.Record);
+                _output.Removed(entry.Record);
             }
         }
     }

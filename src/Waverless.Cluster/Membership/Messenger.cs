@@ -14,10 +14,10 @@ internal sealed class Messenger(
     IMembershipOutput output
 )
 {
-    private readonly List<KeyValuePair<NodeId, MemberRecord>> _news = [];
+    private readonly List<KeyValuePair<NodeId, MemberRecord>> _updates = [];
     private readonly List<KeyValuePair<NodeId, LoadReport>> _loads = [];
 
-    public GossipQueue<MemberRecord> News { get; } = new(MembershipCodec.BytesOf);
+    public GossipQueue<MemberRecord> Updates { get; } = new(MembershipCodec.BytesOf);
 
     public GossipQueue<LoadReport> Loads { get; } = new(MembershipCodec.BytesOf);
 
@@ -40,11 +40,11 @@ internal sealed class Messenger(
         MemberRecord? accused = null
     )
     {
-        _news.Clear();
+        _updates.Clear();
         _loads.Clear();
         if (accused is not null)
         {
-            _news.Add(new(accused.Id, accused));
+            _updates.Add(new(accused.Id, accused));
         }
 
         if (kind is ClusterMessages.Ping or ClusterMessages.Ack && self.Load is { } own)
@@ -53,9 +53,13 @@ internal sealed class Messenger(
             _loads.Add(new(self.Id, own));
         }
 
-        News.Take(options.NewsBytesMax, Retransmits, _news);
+        Updates.Take(options.UpdateBytesMax, Retransmits, _updates);
         Loads.Take(options.LoadBytesMax, Retransmits, _loads);
-        message = message with { News = [.. _news.Select(item => item.Value)], Loads = _loads };
+        message = message with
+        {
+            Updates = [.. _updates.Select(item => item.Value)],
+            Loads = _loads,
+        };
         output.Send(to, kind, MembershipCodec.Encode(message));
     }
 
@@ -63,7 +67,7 @@ internal sealed class Messenger(
     /// Queues the load report of another node. It is forwarded fewer times than this node's own
     /// updates.
     /// </summary>
-    public void PassOn(NodeId node, LoadReport load) =>
+    public void Forward(NodeId node, LoadReport load) =>
         Loads.Add(node, load, Math.Max(0, Retransmits - options.LoadRetransmits));
 
     public MembershipMessage Compose() => new(self.Record);
@@ -99,7 +103,7 @@ internal sealed class Messenger(
 
         void Flush()
         {
-            var message = Compose() with { News = news, Loads = loads };
+            var message = Compose() with { Updates = news, Loads = loads };
             output.Send(to, kind, MembershipCodec.Encode(message));
 
             // Only the first message requests a response.

@@ -11,7 +11,7 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
     /// Number of this node's successors on the hash ring that are probed more often than the rest of
     /// the cluster.
     /// </summary>
-    private const int Watched = 2;
+    private const int SuccessorCount = 2;
 
     private readonly Queue<NodeId> _urgent = new();
     private readonly List<NodeId> _round = [];
@@ -24,7 +24,7 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
     public void Add(NodeId node) => _round.Insert(random.Next(_next, _round.Count + 1), node);
 
     /// <summary>Queues a node to be probed ahead of the regular order.</summary>
-    public void Hurry(NodeId node)
+    public void Prioritize(NodeId node)
     {
         if (!_urgent.Contains(node))
         {
@@ -42,16 +42,16 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
             }
         }
 
-        _turn = (_turn + 1) % (2 * Watched);
+        _turn = (_turn + 1) % (2 * SuccessorCount);
         if (_turn % 2 == 0 && table.Successor(_turn / 2) is { } successor && fits(successor))
         {
             return successor;
         }
 
-        return OfRound(fits);
+        return NextInRound(fits);
     }
 
-    private MemberEntry? OfRound(Func<MemberEntry, bool> fits)
+    private MemberEntry? NextInRound(Func<MemberEntry, bool> fits)
     {
         for (var tries = _round.Count - _next + table.Count; tries >= 0; tries--)
         {

@@ -57,12 +57,12 @@ internal sealed class Prober(
             return;
         }
 
-        _next = now + health.Stretch(options.ProbePeriod);
+        _next = now + health.Scale(options.ProbePeriod);
         if (table.Present == 0)
         {
             // With no other nodes to probe, there is no evidence that this node is slow, so its health
             // score improves.
-            health.Better();
+            health.Improve();
         }
         else if (order.Next(entry => !IsProbed(entry)) is { } target)
         {
@@ -73,7 +73,7 @@ internal sealed class Prober(
     /// <summary>
     /// Pings a node outside of the regular probes. A missing response has no consequences.
     /// </summary>
-    public void Try(MemberRecord target) =>
+    public void Ping(MemberRecord target) =>
         messenger.Send(
             target.Profile.Address,
             ClusterMessages.Ping,
@@ -132,7 +132,7 @@ internal sealed class Prober(
         )
         {
             _probes.Remove(ack.Sequence);
-            health.Better();
+            health.Improve();
             output.Probed(subject.Id, now - probe.SentAt, ack.From.Id == subject.Id);
         }
     }
@@ -150,7 +150,7 @@ internal sealed class Prober(
             now + options.ProbeTimeout
         )
         {
-            Ends = now + options.ProbeDeadline,
+            Deadline = now + options.ProbeDeadline,
         };
         table.TryGet(subject.Id, out var entry);
         messenger.Send(
@@ -190,8 +190,8 @@ internal sealed class Prober(
     {
         var probe = new Probe(++_sequence, target, now)
         {
-            IndirectAt = now + health.Stretch(options.ProbeTimeout),
-            Deadline = now + health.Stretch(options.ProbeDeadline),
+            IndirectAt = now + health.Scale(options.ProbeTimeout),
+            Deadline = now + health.Scale(options.ProbeDeadline),
         };
         _probes.Add(probe.Sequence, probe);
         messenger.Send(
@@ -217,7 +217,7 @@ internal sealed class Prober(
             }
             else if (!probe.IsIndirect && now >= probe.IndirectAt)
             {
-                AskOthers(probe);
+                ProbeIndirectly(probe);
             }
         }
 
@@ -228,7 +228,7 @@ internal sealed class Prober(
         }
     }
 
-    private void AskOthers(Probe probe)
+    private void ProbeIndirectly(Probe probe)
     {
         probe.IsIndirect = true;
         var others = table.Pick(
@@ -271,7 +271,7 @@ internal sealed class Prober(
             return;
         }
 
-        health.Worse(probe.IsIndirect && table.Present > 1 ? probe.MissingNacks : 1);
+        health.Degrade(probe.IsIndirect && table.Present > 1 ? probe.MissingNacks : 1);
         Failed(now, entry.Record with { Health = MemberHealth.Suspect, By = self.Id });
     }
 
@@ -314,9 +314,9 @@ internal sealed record Relay(NodeAddress Origin, ulong OriginSequence, TimeSpan 
     public bool IsNacked { get; init; }
 
     /// <summary>Time after which a response to the ping is no longer forwarded.</summary>
-    public required TimeSpan Ends { get; init; }
+    public required TimeSpan Deadline { get; init; }
 
-    public TimeSpan Due => IsNacked ? Ends : NackAt;
+    public TimeSpan Due => IsNacked ? Deadline : NackAt;
 }
 
 /// <summary>A probe that was sent to a node and has not been answered yet.</summary>

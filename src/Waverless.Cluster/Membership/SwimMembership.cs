@@ -21,15 +21,15 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
     private readonly long _start;
     private readonly DateTimeOffset _startedAt;
     private readonly ITimer _timer;
-    private readonly TaskCompletionSource _goodbye = new(
+    private readonly TaskCompletionSource _leaveAcked = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly List<(NodeAddress To, ushort Kind, byte[] Message)> _outgoing = [];
     private TaskCompletionSource _next = NewSignal();
     private MembershipView? _view;
     private ulong _epoch = 1;
-    private TimeSpan _armed = TimeSpan.MaxValue;
-    private bool _isTelling;
+    private TimeSpan _timerDue = TimeSpan.MaxValue;
+    private bool _isNotifying;
     private bool _isStarted;
     private bool _isDisposed;
 
@@ -189,7 +189,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         Run(now => _protocol.Leave(now));
         try
         {
-            await _goodbye.Task.WithinAsync(_parts.Options.LeaveTimeout, _parts.Time, ct);
+            await _leaveAcked.Task.WithinAsync(_parts.Options.LeaveTimeout, _parts.Time, ct);
         }
         catch (TimeoutException)
         {
@@ -235,7 +235,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         NoteChange();
     }
 
-    void IMembershipOutput.Forgotten(MemberRecord member)
+    void IMembershipOutput.Removed(MemberRecord member)
     {
         MembershipLog.Forgotten(_log, member.Profile.Address, member.State);
         NoteChange();
@@ -246,10 +246,10 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
     void IMembershipOutput.Probed(NodeId node, TimeSpan after, bool isDirect) =>
         _metrics.Probed(after, isDirect);
 
-    void IMembershipOutput.Objected(MemberRecord accusation)
+    void IMembershipOutput.SelfRefuted(MemberRecord accusation)
     {
         MembershipLog.Objected(_log, accusation.By, accusation.State, accusation.Incarnation);
-        _metrics.Objected();
+        _metrics.SelfRefuted();
     }
 
     void IMembershipOutput.Replaced(MemberRecord by)
@@ -277,7 +277,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
             }
 
             _protocol.Receive(Now, from, kind, bytes);
-            Settle();
+            Flush();
         }
     }
 
@@ -288,7 +288,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
             if (!_isDisposed)
             {
                 action(Now);
-                Settle();
+                Flush();
             }
         }
     }
@@ -300,7 +300,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
                 var self = (SwimMembership)state!;
                 self.Run(now =>
                 {
-                    self._armed = TimeSpan.MaxValue;
+                    self._timerDue = TimeSpan.MaxValue;
                     self._protocol.Tick(now);
                 });
             },
@@ -313,7 +313,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
     /// <summary>
     /// Sends the pending messages, and sets the timer for the next tick of the protocol.
     /// </summary>
-    private void Settle()
+    private void Flush()
     {
         foreach (var (to, kind, message) in _outgoing)
         {
@@ -322,15 +322,15 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         }
 
         _outgoing.Clear();
-        if (_protocol.IsGoodbyeHeard)
+        if (_protocol.IsLeaveAcknowledged)
         {
-            _goodbye.TrySetResult();
+            _leaveAcked.TrySetResult();
         }
 
         var due = _isStarted ? _protocol.Due : TimeSpan.MaxValue;
-        if (due < _armed)
+        if (due < _timerDue)
         {
-            _armed = due;
+            _timerDue = due;
             var wait = due - Now;
             _timer.Change(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         }
@@ -343,11 +343,11 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         var next = _next;
         _next = NewSignal();
         next.TrySetResult();
-        if (Changed is not null && !_isTelling)
+        if (Changed is not null && !_isNotifying)
         {
-            _isTelling = true;
+            _isNotifying = true;
             _ = Task.Factory.StartNew(
-                Tell,
+                RaiseChanged,
                 CancellationToken.None,
                 TaskCreationOptions.DenyChildAttach,
                 _parts.Scheduler
@@ -355,11 +355,11 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         }
     }
 
-    private void Tell()
+    private void RaiseChanged()
     {
         lock (_gate)
         {
-            _isTelling = false;
+            _isNotifying = false;
         }
 
         try

@@ -69,7 +69,7 @@ internal static class ClusterMessages
     public const ushort Cascade = 22;
 
     /// <summary>Opens a stream to fetch a result that was too large for one message.</summary>
-    public const ushort Answer = 23;
+    public const ushort FetchResult = 23;
 
     /// <summary>Opens a stream for an HTTP request that an app's own server answers.</summary>
     public const ushort HttpExchange = 60;

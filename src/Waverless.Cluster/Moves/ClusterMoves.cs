@@ -33,10 +33,10 @@ internal sealed class ClusterMoves
             parts.Time
         );
         _mover.Ended += _keeper.Signal;
-        parts.Follower.Changed += Follow;
+        parts.Follower.Changed += CheckLeaving;
         parts.Homes.Changed += (_, _) =>
         {
-            _imports.Settle();
+            _imports.RemoveOwned();
             _keeper.Signal();
         };
     }
@@ -45,7 +45,7 @@ internal sealed class ClusterMoves
     public Action Leaving { get; init; } = static () => { };
 
     /// <summary>Returns whether no invocation runs on the node.</summary>
-    public Func<bool> IsQuiet { get; init; } = static () => true;
+    public Func<bool> IsIdle { get; init; } = static () => true;
 
     /// <summary>Takes nodes out of service.</summary>
     public ClusterDeparture Departure { get; }
@@ -56,7 +56,7 @@ internal sealed class ClusterMoves
     public PartitionCopies Copies { get; }
 
     /// <summary>Number of shards that still have to move to another node.</summary>
-    public int Due => _balancer.Due;
+    public int PendingShards => _balancer.PendingShards;
 
     /// <summary>Whether the node is leaving or has left the cluster.</summary>
     public bool IsLeaving =>
@@ -74,12 +74,12 @@ internal sealed class ClusterMoves
     /// node serves no partitions until it has read the map from the cluster's metadata.
     /// </summary>
     /// <exception cref="StorageException">The store has failed.</exception>
-    public void Recall()
+    public void LoadStoredMap()
     {
-        _parts.Notes.Load();
-        if (_parts.Notes.Map is { } map)
+        _parts.NodeState.Load();
+        if (_parts.NodeState.Map is { } map)
         {
-            _parts.Homes.Learn(map);
+            _parts.Homes.TryUpdate(map);
             foreach (var shard in _parts.Transfer.Fenced)
             {
                 _parts.Homes.Close(shard);
@@ -93,20 +93,20 @@ internal sealed class ClusterMoves
             }
         }
 
-        _parts.Homes.ClosesGained = true;
+        _parts.Homes.DefersNewShards = true;
     }
 
     /// <summary>
     /// Starts watching the placement map. Waits until the map has been read once, but no longer than
-    /// <see cref="MoveLimits.CatchUpMax"/>.
+    /// <see cref="MoveLimits.CatchUpTimeout"/>.
     /// </summary>
     public async Task StartAsync()
     {
         _parts.Start(() => _parts.Follower.RunAsync(_parts.Stopping));
         await using var timer = _parts.Time.CreateTimer(
-            static state => ((MapFollower)state!).GiveUp(),
+            static state => ((MapFollower)state!).SkipCatchUp(),
             _parts.Follower,
-            MoveLimits.CatchUpMax,
+            MoveLimits.CatchUpTimeout,
             Timeout.InfiniteTimeSpan
         );
         await _parts.Follower.CaughtUp;
@@ -148,7 +148,7 @@ internal sealed class ClusterMoves
         {
             try
             {
-                await Task.Delay(MoveLimits.SweepEvery, _parts.Time, _parts.Stopping);
+                await Task.Delay(MoveLimits.SweepInterval, _parts.Time, _parts.Stopping);
                 if (_parts.Members.IsReplaced)
                 {
                     // Another process has taken over this node's id. Skip the cleanup, because it
@@ -172,7 +172,7 @@ internal sealed class ClusterMoves
         }
     }
 
-    private void Follow()
+    private void CheckLeaving()
     {
         if (IsLeaving)
         {
@@ -197,11 +197,11 @@ internal sealed class ClusterMoves
         try
         {
             while (
-                quiet < MoveLimits.QuietLooks || !await Departure.TryEndAsync(self, _parts.Stopping)
+                quiet < MoveLimits.IdleChecks || !await Departure.TryEndAsync(self, _parts.Stopping)
             )
             {
-                await Task.Delay(MoveLimits.LeaveLook, _parts.Time, _parts.Stopping);
-                var hasNothing = _parts.Homes.Map.SharesOf(self) == 0 && IsQuiet();
+                await Task.Delay(MoveLimits.LeaveCheckInterval, _parts.Time, _parts.Stopping);
+                var hasNothing = _parts.Homes.Map.ShardCountOf(self) == 0 && IsIdle();
                 quiet = hasNothing ? quiet + 1 : 0;
             }
         }

@@ -28,5 +28,5 @@ internal static class MoveKeys
     /// A shard move fails if its source or target node registers again. A node uses this to abort an
     /// unfinished move before it deletes the partitions of that move.
     /// </remarks>
-    public static string GreetingOf(NodeId node) => "greeting/" + node;
+    public static string RegistrationOf(NodeId node) => "greeting/" + node;
 }

@@ -31,15 +31,15 @@ internal static class MoveLimits
     /// Maximum time that a move waits for running events. Events that take longer run again on the
     /// new owner.
     /// </summary>
-    public static readonly TimeSpan QuietMax = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Maximum time that a commit or read waits for the end of a move.</summary>
-    public static readonly TimeSpan GateMax = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan GateTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Interval at which a waiting commit or read checks whether the move has ended.
     /// </summary>
-    public static readonly TimeSpan GatePause = TimeSpan.FromMilliseconds(5);
+    public static readonly TimeSpan GatePollInterval = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Timeout of one request of a move.</summary>
     public static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
@@ -48,58 +48,58 @@ internal static class MoveLimits
     public const int StepTriesMax = 5;
 
     /// <summary>Time after which an import without progress is discarded.</summary>
-    public static readonly TimeSpan ImportIdleMax = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan ImportIdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Interval at which a node checks for imports without progress.</summary>
-    public static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Interval at which the coordinator checks whether shards have to move.</summary>
-    public static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Interval of the coordinator's checks while shards are moving.</summary>
-    public static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan BusyCheckInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// Maximum time that a starting node waits for the current placement map. After that, the node uses
     /// the last map that it has stored.
     /// </summary>
-    public static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Maximum time that a new coordinator process delays shard moves while node records are missing.
     /// The delay gives running nodes time to restore their records in the metadata.
     /// </summary>
-    public static readonly TimeSpan SettleMax = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Minimum interval between increments of <see cref="NodeNotes.Start"/>. The node saves this
+    /// Minimum interval between increments of <see cref="NodeStateStore.StartCount"/>. The node saves this
     /// counter in both its store and the metadata to detect a data folder restored from an old copy.
     /// </summary>
-    public static readonly TimeSpan CountEvery = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan CounterInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Time that is added to <see cref="CountEvery"/> for each node of the cluster. This limits the
+    /// Time that is added to <see cref="CounterInterval"/> for each node of the cluster. This limits the
     /// counter updates of all nodes together to about one per second.
     /// </summary>
-    public static readonly TimeSpan CountEveryPerNode = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan CounterIntervalPerNode = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Maximum time that a starting node waits for the first placement map of a new cluster.
     /// </summary>
-    public static readonly TimeSpan FirstMapPatience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan FirstMapTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Interval at which the state of a leaving node is checked.</summary>
-    public static readonly TimeSpan LeaveLook = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan LeaveCheckInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// Number of consecutive checks that must find a leaving node idle before the node is marked as
     /// left.
     /// </summary>
-    public const int QuietLooks = 4;
+    public const int IdleChecks = 4;
 
     /// <summary>Maximum backoff delay after failed moves to the same node.</summary>
-    public static readonly TimeSpan RestMax = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan MaxBackoffDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>Delay before a failed step is retried.</summary>
-    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 }

@@ -20,7 +20,7 @@ internal sealed record MoveParts
     public required IPartitionTransfer Transfer { get; init; }
 
     /// <summary>The data that the node stores about itself.</summary>
-    public required NodeNotes Notes { get; init; }
+    public required NodeStateStore NodeState { get; init; }
 
     public required PartitionOwners Homes { get; init; }
 
@@ -60,13 +60,13 @@ internal sealed record MoveParts
     /// <summary>
     /// Called after each step of a move, so that tests can stop a node after that step.
     /// </summary>
-    public Action<MoveStep> Passed { get; init; } = static _ => { };
+    public Action<MoveStep> OnStep { get; init; } = static _ => { };
 
     /// <summary>
     /// Whether the node can send and receive shards. False while the node does not serve its data.
     /// </summary>
     public bool IsReady =>
-        Ready.IsCompletedSuccessfully && Follower.IsSynced && Homes.Withheld is null;
+        Ready.IsCompletedSuccessfully && Follower.IsSynced && Homes.SuspendReason is null;
 
     /// <summary>Returns the partitions of the given shards that are in the node's store.</summary>
     public List<PartitionId> PartitionsOf(IReadOnlyCollection<int> shards) =>

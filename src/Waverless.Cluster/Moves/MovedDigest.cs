@@ -27,7 +27,7 @@ internal sealed class MovedDigest
     }
 
     /// <summary>Computes the checksum of the lengths and bytes of records.</summary>
-    public static uint Check(RepeatedField<ImportRecord> records)
+    public static uint Checksum(RepeatedField<ImportRecord> records)
     {
         var bytes = records.Sum(record =>
             12 + record.Key.Length + record.Value.Length + record.End.Length

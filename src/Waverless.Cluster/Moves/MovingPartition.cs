@@ -15,7 +15,7 @@ internal sealed class MovingPartition(PartitionId id, IPartitionExport export) :
 
     public PartitionId Id => id;
 
-    public int TouchedCount => export.TouchedCount;
+    public int TouchedCount => export.ChangedCount;
 
     public bool HasOverflowed => export.HasOverflowed;
 
@@ -32,12 +32,12 @@ internal sealed class MovingPartition(PartitionId id, IPartitionExport export) :
     public ImportChunk? Next() => Read(export.ReadNext(_records, MoveLimits.ChunkBytes));
 
     /// <summary>Returns the next chunk of changed records, or null if there are none.</summary>
-    public ImportChunk? NextTouched() => Read(export.ReadTouched(_records, MoveLimits.ChunkBytes));
+    public ImportChunk? NextTouched() => Read(export.ReadChanged(_records, MoveLimits.ChunkBytes));
 
     /// <summary>
     /// Returns a summary of the sent data, which the receiving node uses to verify its copy.
     /// </summary>
-    public ImportedPartition Sum() =>
+    public ImportedPartition Summarize() =>
         new()
         {
             App = id.App,
@@ -79,7 +79,7 @@ internal sealed class MovingPartition(PartitionId id, IPartitionExport export) :
         }
 
         _records.Clear();
-        chunk.Check = MovedDigest.Check(chunk.Records);
+        chunk.Check = MovedDigest.Checksum(chunk.Records);
         _digest.Add(chunk);
         return chunk;
     }

@@ -26,9 +26,13 @@ internal sealed class PartitionCopies(MoveParts parts)
     /// <param name="owner">The owner of the partition.</param>
     /// <param name="ct">Cancels the request.</param>
     /// <returns>False if the owner lacks data or did not respond.</returns>
-    public async Task<bool> IsHeldAsync(PartitionId partition, NodeId owner, CancellationToken ct)
+    public async Task<bool> OwnerHasDataAsync(
+        PartitionId partition,
+        NodeId owner,
+        CancellationToken ct
+    )
     {
-        var own = parts.Transfer.LastOf(partition);
+        var own = parts.Transfer.LastRevisionOf(partition);
         if (own.Number == 0)
         {
             return true;
@@ -36,7 +40,7 @@ internal sealed class PartitionCopies(MoveParts parts)
 
         // Ask the owner to open a snapshot, only to get the partition's revision from the reply.
         // Older nodes support no other request that returns the revision.
-        var answer = await parts.Peers.AskAsync(
+        var answer = await parts.Peers.RequestAsync(
             owner,
             ClusterMessages.Snapshot,
             new SnapshotRequest
@@ -75,7 +79,7 @@ internal sealed class PartitionCopies(MoveParts parts)
     /// Removes a partition from <see cref="Kept"/> if its local copy was deleted or this node owns
     /// the partition again.
     /// </summary>
-    public void Settle()
+    public void Prune()
     {
         foreach (var partition in _kept.Keys)
         {
@@ -95,7 +99,7 @@ internal sealed class PartitionCopies(MoveParts parts)
         theirs == 0
         || theirs == own
         || (
-            parts.Notes.RestoredFrom is { } before
+            parts.NodeState.RestoredFrom is { } before
             && theirs == unchecked(own - parts.Engine.Incarnation + before)
         );
 }

@@ -26,8 +26,8 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
             await parts.Ready;
             while (!parts.Stopping.IsCancellationRequested)
             {
-                var isBusy = await LookAsync();
-                var pause = isBusy ? MoveLimits.BusyPause : MoveLimits.LookEvery;
+                var isBusy = await RebalanceAsync();
+                var pause = isBusy ? MoveLimits.BusyCheckInterval : MoveLimits.CheckInterval;
                 await Task.Delay(pause, parts.Time, parts.Stopping);
             }
         }
@@ -38,7 +38,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
     }
 
     /// <summary>Number of shards that still have to move to another node.</summary>
-    public int Due
+    public int PendingShards
     {
         get
         {
@@ -52,9 +52,9 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
     }
 
     /// <summary>Requests the moves that are due. Returns whether shards are moving.</summary>
-    public async Task<bool> LookAsync()
+    public async Task<bool> RebalanceAsync()
     {
-        if (!parts.IsReady || IsSettling())
+        if (!parts.IsReady || IsRecovering())
         {
             return false;
         }
@@ -71,13 +71,13 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
             .Where(shard => map.Homes[shard] != target[shard])
             .GroupBy(shard => (From: map.Homes[shard], To: target[shard]))
             .OrderBy(move => (move.Key.From.Value, move.Key.To.Value))
-            .Where(move => MayAsk(move.Key))
+            .Where(move => CanMove(move.Key))
             .Take(MoveLimits.MovesMax)
             .ToList();
         var running = 0;
         foreach (var move in due)
         {
-            running += await AskAsync(move.Key.From, move.Key.To, [.. move]);
+            running += await RequestMoveAsync(move.Key.From, move.Key.To, [.. move]);
         }
 
         return running > 0;
@@ -93,24 +93,24 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
                 .Select(MapCodec.Node)
         );
 
-    private bool IsSettling() =>
-        parts.Time.GetElapsedTime(_since) < MoveLimits.SettleMax
+    private bool IsRecovering() =>
+        parts.Time.GetElapsedTime(_since) < MoveLimits.RecoveryTimeout
         && parts.Members.Current.Members.Any(member =>
             member.IsPresent && !parts.Follower.Members.ContainsKey(member.Id)
         );
 
-    private bool MayAsk((NodeId From, NodeId To) pair)
+    private bool CanMove((NodeId From, NodeId To) pair)
     {
         var members = parts.Members.Current.Members;
         return members.Any(member => member.Id == pair.From && member.IsPresent)
-            && members.Any(member => member.Id == pair.To && member.TakesWork);
+            && members.Any(member => member.Id == pair.To && member.AcceptsWork);
     }
 
     /// <summary>
     /// Asks a node to move shards to another node. Returns the number of these shards that are
     /// moving.
     /// </summary>
-    private async Task<int> AskAsync(NodeId from, NodeId to, List<int> shards)
+    private async Task<int> RequestMoveAsync(NodeId from, NodeId to, List<int> shards)
     {
         if (from == parts.Homes.Self)
         {
@@ -120,7 +120,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
 
         var request = new MoveRequest { To = to.Value, Start = true };
         request.Shards.AddRange(shards.Select(shard => (uint)shard));
-        var answer = await parts.Peers.AskAsync(
+        var answer = await parts.Peers.RequestAsync(
             from,
             ClusterMessages.Move,
             request,

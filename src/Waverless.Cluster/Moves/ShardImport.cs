@@ -20,7 +20,7 @@ internal sealed class ShardImport(
     public IReadOnlyCollection<int> Shards => shards;
 
     /// <summary>Timestamp of the last received message.</summary>
-    public long Used { get; private set; } = now;
+    public long LastActivity { get; private set; } = now;
 
     /// <summary>
     /// Whether all data has arrived. The import then waits for the placement map that assigns the
@@ -29,7 +29,7 @@ internal sealed class ShardImport(
     public bool IsFinished { get; private set; }
 
     /// <summary>Returns whether a partition belongs to this import.</summary>
-    public bool Holds(PartitionId id) =>
+    public bool Contains(PartitionId id) =>
         Waverless.Kv.Transfer.Shards.CanMove(id)
         && shards.Contains(Waverless.Kv.Transfer.Shards.Of(id));
 
@@ -39,7 +39,7 @@ internal sealed class ShardImport(
     /// <exception cref="StorageException">The store has failed.</exception>
     public string? Write(ImportChunk chunk, long now)
     {
-        Used = now;
+        LastActivity = now;
         var id = new PartitionId(chunk.App, (int)chunk.Number);
         if (chunk.Sequence == _sequence)
         {
@@ -52,12 +52,12 @@ internal sealed class ShardImport(
             return $"chunk {chunk.Sequence} was received; expected {_sequence + 1}";
         }
 
-        if (chunk.App.Length == 0 || chunk.Number >= PartitionId.CountMax || !Holds(id))
+        if (chunk.App.Length == 0 || chunk.Number >= PartitionId.CountMax || !Contains(id))
         {
             return $"{id} does not belong to this move";
         }
 
-        if (MovedDigest.Check(chunk.Records) != chunk.Check)
+        if (MovedDigest.Checksum(chunk.Records) != chunk.Check)
         {
             return $"chunk {chunk.Sequence} of {id} has a wrong checksum";
         }
@@ -80,7 +80,7 @@ internal sealed class ShardImport(
     /// <exception cref="StorageException">The store has failed.</exception>
     public string? Finish(IReadOnlyCollection<ImportedPartition> sums, long now)
     {
-        Used = now;
+        LastActivity = now;
         if (IsFinished)
         {
             return null;

@@ -32,7 +32,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     {
         lock (_lock)
         {
-            return _imports.Values.Any(import => import.Holds(partition));
+            return _imports.Values.Any(import => import.Contains(partition));
         }
     }
 
@@ -51,10 +51,10 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
             return;
         }
 
-        await BeginTurnAsync(ct);
+        await AcquireLockAsync(ct);
         try
         {
-            await parts.Follower.GreetAsync(ct);
+            await parts.Follower.RegisterAsync(ct);
             lock (_lock)
             {
                 foreach (var (move, import) in _imports.ToList())
@@ -80,7 +80,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
         }
         finally
         {
-            EndTurn();
+            ReleaseLock();
         }
     }
 
@@ -93,18 +93,18 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     }
 
     private bool IsIdle(ShardImport import) =>
-        parts.Time.GetElapsedTime(import.Used) > MoveLimits.ImportIdleMax;
+        parts.Time.GetElapsedTime(import.LastActivity) > MoveLimits.ImportIdleTimeout;
 
     /// <summary>Waits for the exclusive right to start or discard imports.</summary>
-    private async Task BeginTurnAsync(CancellationToken ct)
+    private async Task AcquireLockAsync(CancellationToken ct)
     {
         while (Interlocked.Exchange(ref _isBeginning, 1) != 0)
         {
-            await Task.Delay(MoveLimits.GatePause, parts.Time, ct);
+            await Task.Delay(MoveLimits.GatePollInterval, parts.Time, ct);
         }
     }
 
-    private void EndTurn() => Interlocked.Exchange(ref _isBeginning, 0);
+    private void ReleaseLock() => Interlocked.Exchange(ref _isBeginning, 0);
 
     private async ValueTask<TransportReply> BeginAsync(
         NodeId from,
@@ -114,7 +114,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     )
     {
         var shards = request.Shards.Select(shard => (int)shard).ToHashSet();
-        await BeginTurnAsync(ct);
+        await AcquireLockAsync(ct);
         try
         {
             if (_imports.ContainsKey(request.Move))
@@ -142,16 +142,16 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                 // An unfinished earlier move left partitions of these shards on this node. Renewing
                 // this node's registration makes that move fail, so the partitions can be deleted
                 // safely.
-                await parts.Follower.GreetAsync(ct);
+                await parts.Follower.RegisterAsync(ct);
                 if (shards.Any(IsOwn))
                 {
                     return Refuse("the node already owns some of the shards");
                 }
 
-                Forget(import => import.Shards.Any(shards.Contains));
+                RemoveFinished(import => import.Shards.Any(shards.Contains));
                 foreach (var partition in parts.PartitionsOf(shards))
                 {
-                    if (!await copies.IsHeldAsync(partition, from, ct))
+                    if (!await copies.OwnerHasDataAsync(partition, from, ct))
                     {
                         return Refuse(
                             $"node {from} did not confirm that it has all data of {partition}"
@@ -168,7 +168,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                 _imports.Add(request.Move, new ShardImport(parts.Transfer, shards, now));
             }
 
-            parts.Passed(MoveStep.ImportBegun);
+            parts.OnStep(MoveStep.ImportBegun);
             return PeerCodec.Reply(new ImportReply());
         }
         catch (StorageException failure)
@@ -177,7 +177,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
         }
         finally
         {
-            EndTurn();
+            ReleaseLock();
         }
     }
 
@@ -251,11 +251,11 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                     return new(Refuse(why));
                 }
 
-                parts.Passed(which);
+                parts.OnStep(which);
 
                 // Reply with the revision of this node's registration in the metadata store. The move
                 // succeeds only if that revision is still current.
-                var reply = new ImportReply { Greeting = parts.Follower.Greeting };
+                var reply = new ImportReply { Greeting = parts.Follower.Registration };
                 return new(PeerCodec.Reply(reply));
             }
         }
@@ -289,9 +289,9 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     /// Removes finished imports whose shards this node now owns. Other finished imports are kept,
     /// because their moves may still succeed.
     /// </summary>
-    public void Settle() => Forget(import => import.Shards.All(IsOwn));
+    public void RemoveOwned() => RemoveFinished(import => import.Shards.All(IsOwn));
 
-    private void Forget(Func<ShardImport, bool> which)
+    private void RemoveFinished(Func<ShardImport, bool> which)
     {
         lock (_lock)
         {

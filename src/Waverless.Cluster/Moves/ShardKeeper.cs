@@ -63,15 +63,15 @@ internal sealed class ShardKeeper(
             try
             {
                 var map = parts.Homes.Map;
-                parts.Notes.Keep(map);
-                parts.Passed(MoveStep.Remembered);
-                await TakeUpAsync();
+                parts.NodeState.SaveMap(map);
+                parts.OnStep(MoveStep.Remembered);
+                await OpenAssignedAsync();
                 await DeleteForeignAsync(map);
             }
             catch (StorageException failure)
             {
                 Log.KeepingFailed(parts.Logger, failure.Message);
-                await Task.Delay(MoveLimits.RetryPause, parts.Time, CancellationToken.None);
+                await Task.Delay(MoveLimits.RetryDelay, parts.Time, CancellationToken.None);
                 Interlocked.Exchange(ref _state, 2);
             }
         } while (
@@ -80,7 +80,7 @@ internal sealed class ShardKeeper(
         );
     }
 
-    private async Task TakeUpAsync()
+    private async Task OpenAssignedAsync()
     {
         for (var shard = 0; shard < Shards.Count; shard++)
         {
@@ -91,12 +91,12 @@ internal sealed class ShardKeeper(
                 && !isBusy(shard)
             )
             {
-                await TakeUpAsync(shard);
+                await OpenAssignedAsync(shard);
             }
         }
     }
 
-    private async Task TakeUpAsync(int shard)
+    private async Task OpenAssignedAsync(int shard)
     {
         var opened = new List<(PartitionId, List<Events.FunctionLane>)>();
         foreach (var partition in parts.PartitionsOf([shard]))
@@ -105,11 +105,11 @@ internal sealed class ShardKeeper(
             opened.Add((partition, lanes));
         }
 
-        parts.Passed(MoveStep.EventsRead);
+        parts.OnStep(MoveStep.EventsRead);
         parts.Transfer.Unfence(shard);
-        parts.Passed(MoveStep.TargetUnfenced);
+        parts.OnStep(MoveStep.TargetUnfenced);
         parts.Homes.Open(shard);
-        parts.Passed(MoveStep.Opened);
+        parts.OnStep(MoveStep.Opened);
         foreach (var (partition, lanes) in opened)
         {
             Log.TakenUp(parts.Logger, partition);
@@ -136,17 +136,17 @@ internal sealed class ShardKeeper(
             var owner = parts.Homes.HomeOf(partition);
             if (
                 IsForeign(partition, remembered)
-                && await copies.IsHeldAsync(partition, owner, parts.Stopping)
+                && await copies.OwnerHasDataAsync(partition, owner, parts.Stopping)
                 && IsForeign(partition, remembered)
             )
             {
                 parts.Transfer.Delete(partition);
-                parts.Passed(MoveStep.Deleted);
+                parts.OnStep(MoveStep.Deleted);
                 Log.Deleted(parts.Logger, partition, owner);
             }
         }
 
-        copies.Settle();
+        copies.Prune();
 
         foreach (var shard in parts.Transfer.Fenced)
         {
@@ -156,7 +156,7 @@ internal sealed class ShardKeeper(
             if (isForeign && !isBusy(shard) && parts.PartitionsOf([shard]).Count == 0)
             {
                 parts.Transfer.Unfence(shard);
-                parts.Passed(MoveStep.SourceUnfenced);
+                parts.OnStep(MoveStep.SourceUnfenced);
             }
         }
     }

@@ -42,15 +42,15 @@ internal sealed class ShardMove(
     {
         var begin = new ImportBegin { Move = id };
         begin.Shards.AddRange(shards.Select(shard => (uint)shard));
-        await AskAsync(ClusterMessages.ImportBegin, begin);
-        parts.Passed(MoveStep.Begun);
+        await RequestAsync(ClusterMessages.ImportBegin, begin);
+        parts.OnStep(MoveStep.Begun);
         if (closesFirst)
         {
             await CloseAsync();
         }
 
         await CopyAsync();
-        parts.Passed(MoveStep.Copied);
+        parts.OnStep(MoveStep.Copied);
         for (
             var round = 0;
             round < MoveLimits.RoundsMax && TouchedCount() > MoveLimits.TailMax;
@@ -69,16 +69,16 @@ internal sealed class ShardMove(
         }
 
         await CopyTouchedAsync();
-        parts.Passed(MoveStep.Sent);
+        parts.OnStep(MoveStep.Sent);
         var finish = new ImportFinish { Move = id };
-        finish.Partitions.AddRange(_partitions.Select(partition => partition.Sum()));
-        var finished = await AskAsync(ClusterMessages.ImportFinish, finish);
-        parts.Passed(MoveStep.Finished);
+        finish.Partitions.AddRange(_partitions.Select(partition => partition.Summarize()));
+        var finished = await RequestAsync(ClusterMessages.ImportFinish, finish);
+        parts.OnStep(MoveStep.Finished);
         await ChangeMapAsync(finished.Greeting);
-        Tell();
+        ReportSuccess();
     }
 
-    private void Tell()
+    private void ReportSuccess()
     {
         var pause = parts.Time.GetElapsedTime(_closedSince);
         var bytes = _partitions.Sum(partition => partition.Bytes);
@@ -112,18 +112,18 @@ internal sealed class ShardMove(
     {
         foreach (var partition in parts.PartitionsOf(shards))
         {
-            await parts.Events.HoldAsync(partition, MoveLimits.QuietMax);
+            await parts.Events.HoldAsync(partition, MoveLimits.DrainTimeout);
             await parts.Locks.RevokeAsync(partition);
         }
 
         Close();
-        parts.Passed(MoveStep.Closed);
+        parts.OnStep(MoveStep.Closed);
         foreach (var shard in shards)
         {
             await parts.Transfer.FenceAsync(shard);
         }
 
-        parts.Passed(MoveStep.Fenced);
+        parts.OnStep(MoveStep.Fenced);
 
         // Remove the shards' events and deadlines from memory again, because commits may have added
         // some while the shards were being closed.
@@ -203,19 +203,19 @@ internal sealed class ShardMove(
     {
         chunk.Move = id;
         chunk.Sequence = ++_sequence;
-        await AskAsync(ClusterMessages.ImportChunk, chunk);
+        await RequestAsync(ClusterMessages.ImportChunk, chunk);
     }
 
     /// <summary>
     /// Sends a request to the target node, and retries after transport errors. A duplicate request
     /// has no further effect.
     /// </summary>
-    private async Task<ImportReply> AskAsync(ushort kind, IMessage message)
+    private async Task<ImportReply> RequestAsync(ushort kind, IMessage message)
     {
         for (var attempt = 1; ; attempt++)
         {
             parts.Stopping.ThrowIfCancellationRequested();
-            var answer = await parts.Peers.AskAsync(
+            var answer = await parts.Peers.RequestAsync(
                 to,
                 kind,
                 message,
@@ -238,7 +238,7 @@ internal sealed class ShardMove(
                 throw new MoveFailedException($"node {to}: {why}");
             }
 
-            await Task.Delay(MoveLimits.RetryPause, parts.Time, parts.Stopping);
+            await Task.Delay(MoveLimits.RetryDelay, parts.Time, parts.Stopping);
         }
     }
 
@@ -249,7 +249,11 @@ internal sealed class ShardMove(
     /// <exception cref="MoveFailedException">The map was not changed, and will not be.</exception>
     private async Task ChangeMapAsync(ulong theirs)
     {
-        (NodeId, ulong)[] greetings = [(parts.Homes.Self, parts.Follower.Greeting), (to, theirs)];
+        (NodeId, ulong)[] greetings =
+        [
+            (parts.Homes.Self, parts.Follower.Registration),
+            (to, theirs),
+        ];
         while (true)
         {
             try
@@ -264,7 +268,7 @@ internal sealed class ShardMove(
                 // The placement map may or may not have changed. The next attempt reads it again.
             }
 
-            await Task.Delay(MoveLimits.RetryPause, parts.Time, parts.Stopping);
+            await Task.Delay(MoveLimits.RetryDelay, parts.Time, parts.Stopping);
         }
     }
 
@@ -287,10 +291,10 @@ internal sealed class ShardMove(
             );
         }
 
-        var (map, number) = (found.Map.CompletedBy(parts.Homes.Map), found.Number);
+        var (map, number) = (found.Map.WithDefaultsFrom(parts.Homes.Map), found.Number);
         if (shards.All(shard => map.Homes[shard] == to))
         {
-            parts.Homes.Learn(map);
+            parts.Homes.TryUpdate(map);
             return true;
         }
 
@@ -298,13 +302,13 @@ internal sealed class ShardMove(
         {
             // Use the stored placement map. An earlier attempt to change it may have succeeded, and
             // the target node may then have moved the shards to other nodes.
-            parts.Homes.Learn(map);
+            parts.Homes.TryUpdate(map);
             throw new MoveFailedException($"node {to} started leaving the cluster during the move");
         }
 
         foreach (var greeting in greetings)
         {
-            if (await store.GreetingOfAsync(greeting.Node, parts.Stopping) != greeting.Number)
+            if (await store.GetRegistrationAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
                 // The move can no longer succeed, because the source or target node has registered
                 // again. The placement map update requires the registrations from the start of the
@@ -320,8 +324,8 @@ internal sealed class ShardMove(
         var status = await store.ReplaceMapAsync(next, number, greetings, target, parts.Stopping);
         if (status == CommitStatus.Committed)
         {
-            parts.Passed(MoveStep.MapChanged);
-            parts.Homes.Learn(next);
+            parts.OnStep(MoveStep.MapChanged);
+            parts.Homes.TryUpdate(next);
             return true;
         }
 

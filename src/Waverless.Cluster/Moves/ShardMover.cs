@@ -41,7 +41,7 @@ internal sealed class ShardMover(MoveParts parts)
         bool closesFirst;
         lock (_lock)
         {
-            var mayStart = parts.IsReady && _moves < MoveLimits.ExportsMax && !IsResting(to);
+            var mayStart = parts.IsReady && _moves < MoveLimits.ExportsMax && !IsBackingOff(to);
             chosen = mayStart ? Choose(shards) : [];
             if (chosen.Count == 0 || to == parts.Homes.Self)
             {
@@ -92,15 +92,15 @@ internal sealed class ShardMover(MoveParts parts)
     /// Returns whether moves to a node are paused after failures. The pause grows with the number
     /// of failures.
     /// </summary>
-    private bool IsResting(NodeId to)
+    private bool IsBackingOff(NodeId to)
     {
         if (!_failed.TryGetValue(to, out var failed))
         {
             return false;
         }
 
-        var rest = MoveLimits.RetryPause * Math.Pow(2, Math.Min(failed.Failures, 16));
-        var longest = MoveLimits.RestMax;
+        var rest = MoveLimits.RetryDelay * Math.Pow(2, Math.Min(failed.Failures, 16));
+        var longest = MoveLimits.MaxBackoffDelay;
         return parts.Time.GetElapsedTime(failed.Since) < (rest < longest ? rest : longest);
     }
 

@@ -24,7 +24,7 @@ internal readonly record struct BytesField(int Number, ReadOnlySequence<byte> Va
     /// Buffer that contains the message, and has room for <see cref="PrefixBytesMax"/> more bytes.
     /// </param>
     /// <param name="length">Length of the message.</param>
-    public ReadOnlySequence<byte> After(byte[] buffer, int length)
+    public ReadOnlySequence<byte> AppendTo(byte[] buffer, int length)
     {
         if (Value.IsEmpty)
         {

@@ -6,7 +6,7 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Peers;
 
 /// <summary>Sends requests to other nodes.</summary>
-internal sealed class PeerClient(ITransport transport, PeerBook book, NodeId self)
+internal sealed class PeerClient(ITransport transport, PeerDirectory book, NodeId self)
 {
     /// <summary>Sends a request and returns the outcome. Errors are returned, not thrown.</summary>
     /// <param name="to">The node to ask.</param>
@@ -20,7 +20,7 @@ internal sealed class PeerClient(ITransport transport, PeerBook book, NodeId sel
     /// <param name="payload">
     /// A large bytes field that is appended to the serialized <paramref name="request"/>.
     /// </param>
-    public async ValueTask<PeerAnswer<T>> AskAsync<T>(
+    public async ValueTask<PeerResponse<T>> RequestAsync<T>(
         NodeId to,
         ushort kind,
         IMessage request,
@@ -43,7 +43,7 @@ internal sealed class PeerClient(ITransport transport, PeerBook book, NodeId sel
         try
         {
             request.WriteTo(buffer.AsSpan(0, size));
-            var body = payload.After(buffer, size);
+            var body = payload.AppendTo(buffer, size);
             var message = new TransportMessage(kind, body, timeout, trace)
             {
                 ConnectTimeout = connectTimeout,

@@ -30,7 +30,7 @@ internal static class PeerCodec
 
     public static TransportReply Fail(StorageFailure failure) => Encode(FailureTag, failure);
 
-    public static PeerAnswer<T> Decode<T>(in ReadOnlySequence<byte> body, MessageParser<T> parser)
+    public static PeerResponse<T> Decode<T>(in ReadOnlySequence<byte> body, MessageParser<T> parser)
         where T : class, IMessage<T>
     {
         if (body.IsEmpty)
@@ -56,7 +56,7 @@ internal static class PeerCodec
         }
     }
 
-    private static PeerAnswer<T> Malformed<T>(string what)
+    private static PeerResponse<T> Malformed<T>(string what)
         where T : class =>
         new()
         {
@@ -73,7 +73,7 @@ internal static class PeerCodec
         var buffer = ArrayPool<byte>.Shared.Rent(1 + size + BytesField.PrefixBytesMax);
         buffer[0] = tag;
         message.WriteTo(buffer.AsSpan(1, size));
-        return new TransportReply(payload.After(buffer, size + 1), new PooledBuffer(buffer));
+        return new TransportReply(payload.AppendTo(buffer, size + 1), new PooledBuffer(buffer));
     }
 }
 

@@ -22,7 +22,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     private readonly bool[] _isClosed = new bool[Shards.Count + 1];
     private volatile int _closedCount;
     private volatile PlacementMap _map = map;
-    private volatile string? _withheld;
+    private volatile string? _suspendReason;
     private volatile int _changes;
 
     public NodeId Self => self;
@@ -32,13 +32,13 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     /// <summary>
     /// Whether this node waits for a call to <see cref="Open"/> before it serves a newly assigned shard.
     /// </summary>
-    public bool ClosesGained { get; set; }
+    public bool DefersNewShards { get; set; }
 
     /// <summary>
     /// The reason why this node serves none of its partitions, such as missing data. Null if the
     /// node serves them.
     /// </summary>
-    public string? Withheld => _withheld;
+    public string? SuspendReason => _suspendReason;
 
     /// <summary>
     /// Raised after each change of the placement map, with the old and the new map. Handlers run
@@ -88,7 +88,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     {
         lock (_lock)
         {
-            if (_withheld is null)
+            if (_suspendReason is null)
             {
                 Set(shard, isClosed: false);
             }
@@ -97,11 +97,11 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
 
     /// <summary>Stops serving this node's partitions until the process ends.</summary>
     /// <param name="why">The reason, which is returned to callers.</param>
-    public void Withhold(string why)
+    public void Suspend(string why)
     {
         lock (_lock)
         {
-            _withheld = why;
+            _suspendReason = why;
             for (var shard = 0; shard < Shards.Count; shard++)
             {
                 Set(shard, isClosed: true);
@@ -114,28 +114,31 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     /// replaced this one.
     /// </summary>
     /// <param name="why">The reason, which is returned to callers.</param>
-    public void Yield(string why)
+    public void SuspendAll(string why)
     {
         Close(MetadataShard);
-        Withhold(why);
+        Suspend(why);
     }
 
     /// <summary>
     /// Replaces the placement map if the given map has a higher epoch and a matching
     /// <see cref="PlacementMap.History"/>. Returns true if the map was replaced.
     /// </summary>
-    public bool Learn(PlacementMap? map) =>
+    public bool TryUpdate(PlacementMap? map) =>
         map is not null
-        && Learn(map, static (map, before) => map.Epoch > before.Epoch && map.IsOfHistory(before));
+        && TryUpdate(
+            map,
+            static (map, before) => map.Epoch > before.Epoch && map.HasSameHistory(before)
+        );
 
     /// <summary>
     /// Replaces the placement map if the given map has a different
     /// <see cref="PlacementMap.History"/>. Does nothing if the history of either map is 0 (unknown).
     /// </summary>
     public void Adopt(PlacementMap map) =>
-        Learn(map, static (map, before) => !map.IsOfHistory(before));
+        TryUpdate(map, static (map, before) => !map.HasSameHistory(before));
 
-    private bool Learn(PlacementMap map, Func<PlacementMap, PlacementMap, bool> isWanted)
+    private bool TryUpdate(PlacementMap map, Func<PlacementMap, PlacementMap, bool> isWanted)
     {
         lock (_lock)
         {
@@ -145,11 +148,11 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
                 return false;
             }
 
-            map = map.CompletedBy(before);
+            map = map.WithDefaultsFrom(before);
 
             // Close newly assigned shards before the new map is visible, so that they are not
             // served before their data is loaded.
-            for (var shard = 0; ClosesGained && shard < Shards.Count; shard++)
+            for (var shard = 0; DefersNewShards && shard < Shards.Count; shard++)
             {
                 if (before.Homes[shard] != self && map.Homes[shard] == self)
                 {
@@ -158,7 +161,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
             }
 
             var keeper = map.Coordinator;
-            if (ClosesGained && keeper == self && before.Coordinator != self)
+            if (DefersNewShards && keeper == self && before.Coordinator != self)
             {
                 Set(MetadataShard, isClosed: true);
             }
@@ -167,13 +170,13 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
             _changes++;
             for (var shard = 0; shard < Shards.Count; shard++)
             {
-                if (map.Homes[shard] != self && _withheld is null)
+                if (map.Homes[shard] != self && _suspendReason is null)
                 {
                     Set(shard, isClosed: false);
                 }
             }
 
-            if (keeper is not null && keeper != self && _withheld is null)
+            if (keeper is not null && keeper != self && _suspendReason is null)
             {
                 Set(MetadataShard, isClosed: false);
             }

@@ -71,7 +71,7 @@ internal sealed class PlacementMap
     public NodeId HomeOf(PartitionId partition) => Homes[Shards.Of(partition)];
 
     /// <summary>Returns the number of shards that a node owns.</summary>
-    public int SharesOf(NodeId node) => Homes.Count(home => home == node);
+    public int ShardCountOf(NodeId node) => Homes.Count(home => home == node);
 
     /// <summary>
     /// Returns a map with the next epoch, in which the given shards have a new owner.
@@ -100,14 +100,14 @@ internal sealed class PlacementMap
     /// Returns whether both maps have the same <see cref="History"/>. Also returns true if the
     /// <see cref="History"/> of either map is 0 (unknown).
     /// </summary>
-    public bool IsOfHistory(PlacementMap other) =>
+    public bool HasSameHistory(PlacementMap other) =>
         History == other.History || History == 0 || other.History == 0;
 
     /// <summary>
     /// Returns this map, with missing values taken from an earlier map. Nodes of an older version
     /// write neither <see cref="History"/> nor <see cref="Since"/>.
     /// </summary>
-    public PlacementMap CompletedBy(PlacementMap before)
+    public PlacementMap WithDefaultsFrom(PlacementMap before)
     {
         var history = History == 0 ? before.History : History;
         if (HasSince)
@@ -129,7 +129,7 @@ internal sealed class PlacementMap
     /// <paramref name="stored"/> if it contains all changes, otherwise a map that is newer than
     /// both.
     /// </returns>
-    public static PlacementMap Join(PlacementMap stored, PlacementMap own)
+    public static PlacementMap Merge(PlacementMap stored, PlacementMap own)
     {
         var (homes, since) = (stored.Homes.ToBuilder(), stored.Since.ToBuilder());
         for (var shard = 0; shard < Shards.Count; shard++)

@@ -14,7 +14,7 @@ internal sealed class ClusterSecret(TimeProvider time)
     private static readonly KvKey Key = "secret/tokens";
     private const int Bytes = 32;
 
-    private ReadOnlyMemory<byte>? _known;
+    private ReadOnlyMemory<byte>? _cached;
 
     /// <summary>
     /// Returns the secret. Returns null if the metadata is unavailable and this node has not read
@@ -23,9 +23,9 @@ internal sealed class ClusterSecret(TimeProvider time)
     /// <param name="engine">The store of the whole cluster, which contains the metadata.</param>
     /// <param name="ct">Cancels the read.</param>
     public ValueTask<ReadOnlyMemory<byte>?> GetAsync(IStorageEngine engine, CancellationToken ct) =>
-        _known is { } known ? new(known) : AskAsync(engine, ct);
+        _cached is { } known ? new(known) : GetOrCreateAsync(engine, ct);
 
-    private async ValueTask<ReadOnlyMemory<byte>?> AskAsync(
+    private async ValueTask<ReadOnlyMemory<byte>?> GetOrCreateAsync(
         IStorageEngine engine,
         CancellationToken ct
     )
@@ -34,7 +34,7 @@ internal sealed class ClusterSecret(TimeProvider time)
         {
             if (await ReadAsync(engine, ct) is { } there)
             {
-                return _known = there;
+                return _cached = there;
             }
 
             // If several nodes create a secret at once, the first commit wins.
@@ -43,7 +43,7 @@ internal sealed class ClusterSecret(TimeProvider time)
             commit.Put(Key.Span, RandomNumberGenerator.GetBytes(Bytes));
             commit.Stamp(default, time.GetUtcNow().ToUnixTimeMilliseconds(), catalogVersion: 0);
             await engine.CommitAsync(CatalogKeys.Partition, commit, ct);
-            return _known = await ReadAsync(engine, ct);
+            return _cached = await ReadAsync(engine, ct);
         }
         catch (StorageException)
         {

@@ -16,7 +16,7 @@ namespace Waverless.Cluster.Routing;
 internal sealed class OpenSnapshots(TimeProvider time, ulong firstId)
 {
     public const int CountMax = 1_024;
-    public static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentDictionary<ulong, Entry> _open = new();
     private ulong _lastId = firstId;
@@ -48,7 +48,7 @@ internal sealed class OpenSnapshots(TimeProvider time, ulong firstId)
         {
             throw new StorageException(
                 StorageError.Unavailable,
-                $"The snapshot {id} is not open. It was idle for {IdleMax.TotalSeconds} s, or the "
+                $"The snapshot {id} is not open. It was idle for {IdleTimeout.TotalSeconds} s, or the "
                     + "node was restarted."
             );
         }
@@ -76,7 +76,7 @@ internal sealed class OpenSnapshots(TimeProvider time, ulong firstId)
     {
         foreach (var (id, entry) in _open)
         {
-            if (time.GetElapsedTime(entry.Used) > IdleMax)
+            if (time.GetElapsedTime(entry.Used) > IdleTimeout)
             {
                 Close(id);
             }

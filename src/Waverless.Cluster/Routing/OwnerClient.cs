@@ -24,7 +24,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
     /// Maximum time that a request waits for another node to take over the partitions of a failed
     /// node. Zero if other nodes cannot take over partitions.
     /// </summary>
-    public TimeSpan TakeoverMax { get; init; }
+    public TimeSpan TakeoverTimeout { get; init; }
 
     /// <summary>Sends a request to the owner of a partition.</summary>
     /// <param name="partition">The partition.</param>
@@ -36,7 +36,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
     /// Whether the request may take effect twice. It is then also repeated after a lost connection.
     /// </param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    public async ValueTask<OwnerResponse<T>> AskAsync<T>(
+    public async ValueTask<OwnerResponse<T>> RequestAsync<T>(
         PartitionId partition,
         ushort kind,
         Func<Target, IMessage> request,
@@ -46,7 +46,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
     )
         where T : class, IMessage<T>
     {
-        var pause = OwnerRequestLimits.FirstPause;
+        var pause = OwnerRequestLimits.InitialRetryDelay;
         var since = time.GetTimestamp();
         var reach = new ReachBudget(time);
         var hasBegun = false;
@@ -56,11 +56,11 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             var home = homes.HomeOf(partition, map);
             if (home == homes.Self)
             {
-                return new(null, IsHere: true, null, hasBegun, null);
+                return new(null, IsLocal: true, null, hasBegun, null);
             }
 
             var message = request(TargetOf(partition, map));
-            var answer = await peers.AskAsync(
+            var answer = await peers.RequestAsync(
                 home,
                 kind,
                 message,
@@ -81,13 +81,13 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             {
                 // The partition is moving to another node. A move takes only a moment, so the
                 // rejected request does not count as a failed attempt.
-                if (time.GetElapsedTime(since) > MoveLimits.GateMax)
+                if (time.GetElapsedTime(since) > MoveLimits.GateTimeout)
                 {
                     return Refused(partition, home, answer, hasBegun);
                 }
 
                 attempt--;
-                await Task.Delay(OwnerRequestLimits.FirstPause, time, ct);
+                await Task.Delay(OwnerRequestLimits.InitialRetryDelay, time, ct);
                 reach = new ReachBudget(time);
                 continue;
             }
@@ -95,24 +95,24 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             if (
                 answer.Error is not null
                 && (mayRepeat || !wasSent)
-                && time.GetElapsedTime(since) < TakeoverMax
+                && time.GetElapsedTime(since) < TakeoverTimeout
             )
             {
                 attempt = 0;
-                await Task.Delay(OwnerRequestLimits.TakeoverPause, time, ct);
+                await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, time, ct);
                 reach = new ReachBudget(time);
                 continue;
             }
 
             if (
-                !MayTryAgain(answer, attempt, mayRepeat)
-                || (answer.Error is not null && !reach.MayTryAfter(wasSent, pause))
+                !CanRetry(answer, attempt, mayRepeat)
+                || (answer.Error is not null && !reach.CanRetry(wasSent, pause))
             )
             {
                 return Refused(partition, home, answer, hasBegun);
             }
 
-            if (!homes.Learn(Placement.PlacementMap.FromWire(answer.Refusal?.Map)))
+            if (!homes.TryUpdate(Placement.PlacementMap.FromWire(answer.Refusal?.Map)))
             {
                 await Task.Delay(pause, time, ct);
                 pause *= 2;
@@ -128,7 +128,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
             Epoch = map.Epoch,
         };
 
-    private static bool MayTryAgain<T>(in PeerAnswer<T> answer, int attempt, bool mayRepeat)
+    private static bool CanRetry<T>(in PeerResponse<T> answer, int attempt, bool mayRepeat)
         where T : class =>
         attempt < OwnerRequestLimits.TriesMax
         && (
@@ -143,7 +143,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
     private static OwnerResponse<T> Refused<T>(
         PartitionId partition,
         NodeId home,
-        in PeerAnswer<T> answer,
+        in PeerResponse<T> answer,
         bool hasBegun
     )
         where T : class

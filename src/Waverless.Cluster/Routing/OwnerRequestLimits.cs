@@ -12,16 +12,16 @@ internal static class OwnerRequestLimits
     public const int TriesMax = 7;
 
     /// <summary>Delay before the second attempt. It doubles for each further attempt.</summary>
-    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    public static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
     /// Maximum time that a request waits for a failed node's partition to get a new owner. It
     /// exceeds the time that the cluster needs to remove a failed node.
     /// </summary>
-    public static readonly TimeSpan TakeoverMax = TimeSpan.FromSeconds(12);
+    public static readonly TimeSpan TakeoverTimeout = TimeSpan.FromSeconds(12);
 
     /// <summary>Delay between attempts while waiting for the new owner.</summary>
-    public static readonly TimeSpan TakeoverPause = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan TakeoverRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Total time for all attempts while the partition's owner cannot be reached.</summary>
     public static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(1.5);

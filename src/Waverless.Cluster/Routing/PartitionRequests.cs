@@ -41,7 +41,7 @@ internal sealed class PartitionRequests(
         TimeSpan? timeout,
         CancellationToken ct
     ) =>
-        AnswerAsync(
+        HandleAsync(
             request.Target,
             async partition =>
             {
@@ -52,7 +52,7 @@ internal sealed class PartitionRequests(
                     Snapshot = _snapshots.Add(snapshot),
                     Number = snapshot.Number,
                     Incarnation =
-                        (engine as IPartitionTransfer)?.LastOf(partition).Incarnation ?? 0,
+                        (engine as IPartitionTransfer)?.LastRevisionOf(partition).Incarnation ?? 0,
                 };
             }
         );
@@ -77,7 +77,7 @@ internal sealed class PartitionRequests(
         TimeSpan? timeout,
         CancellationToken ct
     ) =>
-        AnswerAsync(
+        HandleAsync(
             request.Target,
             async partition =>
             {
@@ -107,7 +107,7 @@ internal sealed class PartitionRequests(
         TimeSpan? timeout,
         CancellationToken ct
     ) =>
-        AnswerAsync(
+        HandleAsync(
             request.Target,
             async partition =>
             {
@@ -173,7 +173,7 @@ internal sealed class PartitionRequests(
         TimeSpan? timeout,
         CancellationToken ct
     ) =>
-        AnswerAsync(
+        HandleAsync(
             request.Target,
             async partition =>
             {
@@ -206,7 +206,7 @@ internal sealed class PartitionRequests(
             };
     }
 
-    private async ValueTask<TransportReply> AnswerAsync<TReply>(
+    private async ValueTask<TransportReply> HandleAsync<TReply>(
         Target? target,
         Func<PartitionId, ValueTask<TReply>> serve,
         Func<Refusal?>? check = null,
@@ -214,7 +214,7 @@ internal sealed class PartitionRequests(
     )
         where TReply : IMessage
     {
-        if ((Refuse(target) ?? check?.Invoke()) is { } refusal)
+        if ((FindRefusal(target) ?? check?.Invoke()) is { } refusal)
         {
             return PeerCodec.Refuse(refusal);
         }
@@ -225,7 +225,7 @@ internal sealed class PartitionRequests(
             var reply = await serve(partition);
 
             // If the partition moved to another node during the read, the result may be incomplete.
-            return isRead && Refuse(target) is { } moved
+            return isRead && FindRefusal(target) is { } moved
                 ? PeerCodec.Refuse(moved)
                 : PeerCodec.Reply(reply);
         }
@@ -238,7 +238,7 @@ internal sealed class PartitionRequests(
     private async ValueTask WatchAsync(TransportStream stream, CancellationToken ct)
     {
         var request = await PeerFrames.ReadAsync(stream.Input, WatchRequest.Parser, ct);
-        if (Refuse(request?.Target) is { } refusal)
+        if (FindRefusal(request?.Target) is { } refusal)
         {
             PeerFrames.Write(stream.Output, WatchFrame.RefusalTag, refusal);
             await stream.Output.FlushAsync(ct);
@@ -278,7 +278,7 @@ internal sealed class PartitionRequests(
     /// <summary>
     /// Returns the reason why this node does not serve a partition, or null if it does.
     /// </summary>
-    public Refusal? Refuse(Target? target)
+    public Refusal? FindRefusal(Target? target)
     {
         if (target is not { App.Length: > 0, Number: < PartitionId.CountMax })
         {
@@ -300,7 +300,7 @@ internal sealed class PartitionRequests(
             };
         }
 
-        if (homes.Withheld is { } why && Shards.CanMove(partition))
+        if (homes.SuspendReason is { } why && Shards.CanMove(partition))
         {
             return new Refusal { Code = Refusal.Types.Code.NotReady, Message = why };
         }

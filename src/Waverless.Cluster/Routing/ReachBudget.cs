@@ -10,9 +10,11 @@ internal sealed class ReachBudget(TimeProvider time)
 
     /// <summary>Timeout for connecting in the next attempt.</summary>
     public TimeSpan ConnectTimeout =>
-        Left < OwnerRequestLimits.ConnectTimeout ? Left : OwnerRequestLimits.ConnectTimeout;
+        Remaining < OwnerRequestLimits.ConnectTimeout
+            ? Remaining
+            : OwnerRequestLimits.ConnectTimeout;
 
-    private TimeSpan Left
+    private TimeSpan Remaining
     {
         get
         {
@@ -24,13 +26,13 @@ internal sealed class ReachBudget(TimeProvider time)
     /// <summary>Returns whether there is time for another attempt after a failed one.</summary>
     /// <param name="wasSent">Whether a node has received the call and may have started it.</param>
     /// <param name="pause">The delay before the next attempt.</param>
-    public bool MayTryAfter(bool wasSent, TimeSpan pause)
+    public bool CanRetry(bool wasSent, TimeSpan pause)
     {
         if (wasSent)
         {
             _since = time.GetTimestamp();
         }
 
-        return Left > pause;
+        return Remaining > pause;
     }
 }

@@ -11,7 +11,7 @@ namespace Waverless.Cluster.Routing;
 /// <summary>Reads and writes partitions that other nodes own.</summary>
 internal sealed class RemotePartitions(OwnerClient home)
 {
-    private static readonly TimeSpan WatchPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Reads a key. Returns null if this node owns the partition now.</summary>
     public async ValueTask<KvRead?> GetAsync(
@@ -24,7 +24,7 @@ internal sealed class RemotePartitions(OwnerClient home)
     )
     {
         var bytes = UnsafeByteOperations.UnsafeWrap(key.Utf8);
-        var answer = await home.AskAsync(
+        var answer = await home.RequestAsync(
             p,
             ClusterMessages.Get,
             target => new GetRequest
@@ -39,12 +39,12 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: true
         );
-        if (answer.IsHere)
+        if (answer.IsLocal)
         {
             return null;
         }
 
-        var reply = Demand(answer);
+        var reply = ReplyOrThrow(answer);
         if (!reply.Found)
         {
             return KvRead.Absent;
@@ -63,7 +63,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         ulong snapshot = 0
     )
     {
-        var answer = await home.AskAsync(
+        var answer = await home.RequestAsync(
             p,
             ClusterMessages.Scan,
             target => new ScanRequest
@@ -81,12 +81,12 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: true
         );
-        if (answer.IsHere)
+        if (answer.IsLocal)
         {
             return null;
         }
 
-        var reply = Demand(answer);
+        var reply = ReplyOrThrow(answer);
         var entries = reply.Entries.Select(entry => new KvEntry(
             new KvKey(entry.Key.Memory),
             entry.Value.Memory,
@@ -108,7 +108,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         CancellationToken ct
     )
     {
-        var answer = await home.AskAsync(
+        var answer = await home.RequestAsync(
             p,
             ClusterMessages.Snapshot,
             target => new SnapshotRequest { Target = target, AtLeast = how.AtLeast },
@@ -116,12 +116,12 @@ internal sealed class RemotePartitions(OwnerClient home)
             ct,
             mayRepeat: true
         );
-        if (answer.IsHere)
+        if (answer.IsLocal)
         {
             return null;
         }
 
-        var reply = Demand(answer);
+        var reply = ReplyOrThrow(answer);
         return new RemoteSnapshot(this, p, reply.Snapshot, reply.Number);
     }
 
@@ -150,7 +150,7 @@ internal sealed class RemotePartitions(OwnerClient home)
     {
         // Copy the bytes, because the caller may reuse the commit object after a cancellation.
         var encoded = ByteString.CopyFrom(commit.Encoded);
-        var answer = await home.AskAsync(
+        var answer = await home.RequestAsync(
             p,
             ClusterMessages.Commit,
             target => new CommitRequest
@@ -167,29 +167,29 @@ internal sealed class RemotePartitions(OwnerClient home)
         if (answer.Reply is { } reply)
         {
             var result = PartitionCodec.Result(reply);
-            return answer.MayHaveBegun && ConcernsOwner(result) ? Unknown(result.Reason) : result;
+            return answer.MayHaveBegun && IsOwnerFailure(result) ? Unknown(result.Reason) : result;
         }
 
         if (answer.MayHaveBegun)
         {
-            return Unknown(answer.Why ?? answer.Failure?.Message);
+            return Unknown(answer.Reason ?? answer.Failure?.Message);
         }
 
-        if (answer.IsHere)
+        if (answer.IsLocal)
         {
             return null;
         }
 
         return answer.Failure is { } failure
             ? throw PartitionCodec.Failure(failure)
-            : CommitResult.Rejected(CommitRejection.Unavailable, answer.Why!);
+            : CommitResult.Rejected(CommitRejection.Unavailable, answer.Reason!);
     }
 
     /// <summary>
     /// Returns whether a commit was rejected because the partition's owner is unavailable, overloaded
     /// or unable to write. An earlier attempt to send the commit may still have taken effect.
     /// </summary>
-    public static bool ConcernsOwner(in CommitResult result) =>
+    public static bool IsOwnerFailure(in CommitResult result) =>
         result.Rejection
             is CommitRejection.Unavailable
                 or CommitRejection.Overloaded
@@ -203,23 +203,23 @@ internal sealed class RemotePartitions(OwnerClient home)
     /// </summary>
     public async IAsyncEnumerable<KvChange> WatchAsync(
         PartitionId p,
-        WatchPlace place,
+        WatchPosition place,
         [EnumeratorCancellation] CancellationToken ct
     )
     {
         while (!home.Homes.IsLocal(p))
         {
             place.Restart();
-            await using var changes = OneWatchAsync(p, place.After, ct).GetAsyncEnumerator(ct);
+            await using var changes = WatchOnceAsync(p, place.After, ct).GetAsyncEnumerator(ct);
             while (await NextAsync(changes))
             {
-                if (place.Take(changes.Current))
+                if (place.TryAdvance(changes.Current))
                 {
                     yield return changes.Current;
                 }
             }
 
-            await Task.Delay(WatchPause, home.Time, ct);
+            await Task.Delay(WatchRetryDelay, home.Time, ct);
         }
     }
 
@@ -239,7 +239,7 @@ internal sealed class RemotePartitions(OwnerClient home)
         }
     }
 
-    private async IAsyncEnumerable<KvChange> OneWatchAsync(
+    private async IAsyncEnumerable<KvChange> WatchOnceAsync(
         PartitionId p,
         Revision after,
         [EnumeratorCancellation] CancellationToken ct
@@ -278,7 +278,7 @@ internal sealed class RemotePartitions(OwnerClient home)
 
                     if (frame.Refusal is { } refusal)
                     {
-                        home.Homes.Learn(Placement.PlacementMap.FromWire(refusal.Map));
+                        home.Homes.TryUpdate(Placement.PlacementMap.FromWire(refusal.Map));
                         yield break;
                     }
 
@@ -295,13 +295,13 @@ internal sealed class RemotePartitions(OwnerClient home)
             Reason: why ?? "The connection was lost before the partition's owner responded."
         );
 
-    private static T Demand<T>(in OwnerResponse<T> answer)
+    private static T ReplyOrThrow<T>(in OwnerResponse<T> answer)
         where T : class =>
         answer.Reply
         ?? throw (
             answer.Failure is { } failure
                 ? PartitionCodec.Failure(failure)
-                : new StorageException(StorageError.Unavailable, answer.Why!)
+                : new StorageException(StorageError.Unavailable, answer.Reason!)
         );
 }
 

@@ -63,7 +63,7 @@ internal sealed class RoutedEngine(
     )
     {
         await inner.OpenAsync(listener, time, ct);
-        (inner as IStoreIdentity)?.BeginRevisionsByTime();
+        (inner as IStoreIdentity)?.UseTimeBasedRevisions();
     }
 
     public ValueTask<KvRead> GetAsync(
@@ -77,7 +77,7 @@ internal sealed class RoutedEngine(
         var changes = homes.Changes;
         if (!homes.IsServed(p))
         {
-            return GetElsewhereAsync(p, key, how, into, ct);
+            return GetRemoteAsync(p, key, how, into, ct);
         }
 
         var reading = inner.GetAsync(p, key, how, into, ct);
@@ -91,21 +91,18 @@ internal sealed class RoutedEngine(
         KvRange range,
         ReadOptions how,
         CancellationToken ct
-    ) =>
-        homes.IsServed(p)
-            ? ScanHereAsync(p, range, how, ct)
-            : ScanElsewhereAsync(p, range, how, ct);
+    ) => homes.IsServed(p) ? ScanLocalAsync(p, range, how, ct) : ScanRemoteAsync(p, range, how, ct);
 
     public ValueTask<CommitResult> CommitAsync(PartitionId p, Commit commit, CancellationToken ct)
     {
         if (ids is not null && !commit.CommandId.IsPresent)
         {
-            commit.Identify(ids.Next(p));
+            commit.SetCommandId(ids.Next(p));
         }
 
-        if (!homes.IsServed(p) || commit.Ownership is { IsOver: true })
+        if (!homes.IsServed(p) || commit.Ownership is { HasEnded: true })
         {
-            return CommitElsewhereAsync(p, commit, ct);
+            return CommitRemoteAsync(p, commit, ct);
         }
 
         var committing = inner.CommitAsync(p, commit, ct);
@@ -113,7 +110,7 @@ internal sealed class RoutedEngine(
             committing is { IsCompletedSuccessfully: true, Result: var result }
             && !MustRepeat(commit, result)
             ? committing
-            : FollowAsync(p, commit, committing, ct);
+            : AwaitCommitAsync(p, commit, committing, ct);
     }
 
     public async IAsyncEnumerable<KvChange> WatchAsync(
@@ -122,7 +119,7 @@ internal sealed class RoutedEngine(
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var place = new WatchPlace(after);
+        var place = new WatchPosition(after);
         while (true)
         {
             await foreach (var change in remote.WatchAsync(p, place, ct))
@@ -140,7 +137,7 @@ internal sealed class RoutedEngine(
             // This loop ends when the partition moves to another node.
             await foreach (var change in inner.WatchAsync(p, place.After, ct))
             {
-                if (place.Take(change))
+                if (place.TryAdvance(change))
                 {
                     yield return change;
                 }
@@ -154,7 +151,7 @@ internal sealed class RoutedEngine(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct
-    ) => homes.IsServed(p) ? inner.SnapshotAsync(p, how, ct) : SnapshotElsewhereAsync(p, how, ct);
+    ) => homes.IsServed(p) ? inner.SnapshotAsync(p, how, ct) : SnapshotRemoteAsync(p, how, ct);
 
     public ValueTask<IReadOnlyList<ExpiringKey>> ReadExpiringAsync(
         PartitionId p,
@@ -164,7 +161,7 @@ internal sealed class RoutedEngine(
         CancellationToken ct
     )
     {
-        Demand(p, "its deadlines");
+        ThrowIfRemote(p, "its deadlines");
         return inner.ReadExpiringAsync(p, fromMs, untilMs, limit, ct);
     }
 
@@ -176,7 +173,7 @@ internal sealed class RoutedEngine(
         CancellationToken ct
     )
     {
-        Demand(p, "its events");
+        ThrowIfRemote(p, "its events");
         return inner.ReadEventsAsync(p, query, after, limit, ct);
     }
 
@@ -186,13 +183,13 @@ internal sealed class RoutedEngine(
         CancellationToken ct
     )
     {
-        Demand(p, "its events");
+        ThrowIfRemote(p, "its events");
         return inner.ReadEventFunctionsAsync(p, state, ct);
     }
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 
-    private void Demand(PartitionId p, string what)
+    private void ThrowIfRemote(PartitionId p, string what)
     {
         if (!homes.IsLocal(p))
         {
@@ -203,7 +200,7 @@ internal sealed class RoutedEngine(
         }
     }
 
-    private async ValueTask<IReadSnapshot> SnapshotElsewhereAsync(
+    private async ValueTask<IReadSnapshot> SnapshotRemoteAsync(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct
@@ -234,12 +231,12 @@ internal sealed class RoutedEngine(
 
         if (!read.Found)
         {
-            return await GetElsewhereAsync(p, key, how, into, ct);
+            return await GetRemoteAsync(p, key, how, into, ct);
         }
 
         // The caller's buffer already contains the local value, so read into a separate buffer and compare
         // revisions.
-        var again = await GetElsewhereAsync(p, key, how, new ArrayBufferWriter<byte>(), ct);
+        var again = await GetRemoteAsync(p, key, how, new ArrayBufferWriter<byte>(), ct);
         return again.Number == read.Number
             ? read
             : throw new StorageException(
@@ -251,7 +248,7 @@ internal sealed class RoutedEngine(
     /// <summary>
     /// Reads a page in the local engine. The partition may move to another node during the read.
     /// </summary>
-    private async ValueTask<KvPage> ScanHereAsync(
+    private async ValueTask<KvPage> ScanLocalAsync(
         PartitionId p,
         KvRange range,
         ReadOptions how,
@@ -259,10 +256,10 @@ internal sealed class RoutedEngine(
     )
     {
         var page = await inner.ScanAsync(p, range, how, ct);
-        return homes.IsServed(p) ? page : await ScanElsewhereAsync(p, range, how, ct);
+        return homes.IsServed(p) ? page : await ScanRemoteAsync(p, range, how, ct);
     }
 
-    private async ValueTask<KvRead> GetElsewhereAsync(
+    private async ValueTask<KvRead> GetRemoteAsync(
         PartitionId p,
         KvKey key,
         ReadOptions how,
@@ -285,7 +282,7 @@ internal sealed class RoutedEngine(
         }
     }
 
-    private async ValueTask<KvPage> ScanElsewhereAsync(
+    private async ValueTask<KvPage> ScanRemoteAsync(
         PartitionId p,
         KvRange range,
         ReadOptions how,
@@ -297,7 +294,7 @@ internal sealed class RoutedEngine(
             await gate.EnterAsync(p, ct);
             if (homes.IsServed(p))
             {
-                return await ScanHereAsync(p, range, how, ct);
+                return await ScanLocalAsync(p, range, how, ct);
             }
 
             if (await remote.ScanAsync(p, range, how, ct) is { } page)
@@ -324,7 +321,7 @@ internal sealed class RoutedEngine(
     /// Waits for a local commit. If <see cref="MustRepeat"/> returns true for the result, sends the
     /// commit again to the partition's current owner.
     /// </summary>
-    private async ValueTask<CommitResult> FollowAsync(
+    private async ValueTask<CommitResult> AwaitCommitAsync(
         PartitionId p,
         Commit commit,
         ValueTask<CommitResult> committing,
@@ -332,16 +329,14 @@ internal sealed class RoutedEngine(
     )
     {
         var result = await committing;
-        return MustRepeat(commit, result)
-            ? await CommitElsewhereAsync(p, commit, ct, result)
-            : result;
+        return MustRepeat(commit, result) ? await CommitRemoteAsync(p, commit, ct, result) : result;
     }
 
     /// <param name="p">The partition.</param>
     /// <param name="commit">The commit.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <param name="first">Result of an earlier attempt. Default if there was none.</param>
-    private async ValueTask<CommitResult> CommitElsewhereAsync(
+    private async ValueTask<CommitResult> CommitRemoteAsync(
         PartitionId p,
         Commit commit,
         CancellationToken ct,
@@ -358,12 +353,12 @@ internal sealed class RoutedEngine(
             if (!await gate.TryEnterAsync(p, ct))
             {
                 return doubt
-                    ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.WhyClosed(p));
+                    ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.GetClosedReason(p));
             }
 
             // A commit that completes events is not forwarded after its partition has moved. The new
             // owner runs those events again, so forwarding would apply their writes twice.
-            if (commit.Ownership is { } ownership && (ownership.IsOver || !homes.IsLocal(p)))
+            if (commit.Ownership is { } ownership && (ownership.HasEnded || !homes.IsLocal(p)))
             {
                 return doubt
                     ?? CommitResult.Rejected(
@@ -407,19 +402,23 @@ internal sealed class RoutedEngine(
 
             if (answer.Status != CommitStatus.Unknown)
             {
-                return RemotePartitions.ConcernsOwner(answer) ? doubt ?? answer : answer;
+                return RemotePartitions.IsOwnerFailure(answer) ? doubt ?? answer : answer;
             }
 
             doubt = answer;
             if (
                 !MustRepeat(commit, answer)
-                || gate.Time.GetElapsedTime(began) > OwnerRequestLimits.TakeoverMax
+                || gate.Time.GetElapsedTime(began) > OwnerRequestLimits.TakeoverTimeout
             )
             {
                 return answer;
             }
 
-            await Task.Delay(OwnerRequestLimits.FirstPause, gate.Time, CancellationToken.None);
+            await Task.Delay(
+                OwnerRequestLimits.InitialRetryDelay,
+                gate.Time,
+                CancellationToken.None
+            );
         }
     }
 }

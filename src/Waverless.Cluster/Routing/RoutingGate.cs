@@ -19,7 +19,7 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     {
         if (!await TryEnterAsync(p, ct))
         {
-            throw new StorageException(StorageError.Unavailable, WhyClosed(p));
+            throw new StorageException(StorageError.Unavailable, GetClosedReason(p));
         }
     }
 
@@ -33,21 +33,24 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
         var since = time.GetTimestamp();
         while (homes.IsLocal(p) && !homes.IsServed(p))
         {
-            if (homes.Withheld is not null || time.GetElapsedTime(since) > MoveLimits.GateMax)
+            if (
+                homes.SuspendReason is not null
+                || time.GetElapsedTime(since) > MoveLimits.GateTimeout
+            )
             {
                 return false;
             }
 
             // Polling is simpler than a notification, and moves are short.
-            await Task.Delay(MoveLimits.GatePause, time, ct);
+            await Task.Delay(MoveLimits.GatePollInterval, time, ct);
         }
 
         return true;
     }
 
     /// <summary>Returns the reason why a partition is not served.</summary>
-    public string WhyClosed(PartitionId p) =>
-        homes.Withheld
-        ?? $"{p} has been moving to or from this node for {MoveLimits.GateMax.TotalSeconds} s. "
+    public string GetClosedReason(PartitionId p) =>
+        homes.SuspendReason
+        ?? $"{p} has been moving to or from this node for {MoveLimits.GateTimeout.TotalSeconds} s. "
             + "Try again later.";
 }

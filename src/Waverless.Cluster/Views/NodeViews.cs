@@ -20,7 +20,7 @@ internal sealed class NodeViews
     public const string NodeArgument = "node";
 
     /// <summary>Timeout for the response of another node.</summary>
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
     private readonly FrozenDictionary<string, INodeView> _views;
     private readonly ClusterMember? _cluster;
@@ -41,11 +41,15 @@ internal sealed class NodeViews
     /// <summary>
     /// Reads a view of the selected node. If the query selects none, all nodes are read.
     /// </summary>
-    public async ValueTask<ViewAnswer> ReadAsync(string name, ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(
+        string name,
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
         if (!_views.TryGetValue(name, out var view))
         {
-            return ViewAnswer.Refuse(ViewAnswer.NotFound, $"There is no view '{name}'.");
+            return ViewResponse.Error(ViewResponse.NotFound, $"There is no view '{name}'.");
         }
 
         var wanted = query[NodeArgument];
@@ -66,7 +70,7 @@ internal sealed class NodeViews
     /// respond.
     /// </param>
     /// <param name="write">Writes the properties of the merged object.</param>
-    public async ValueTask<ViewAnswer> ReadAsync<T>(
+    public async ValueTask<ViewResponse> ReadAsync<T>(
         string? wanted,
         Func<NodeId, ValueTask<T>> read,
         Action<IReadOnlyList<(NodeId Node, T Value)>, Utf8JsonWriter> write
@@ -93,22 +97,22 @@ internal sealed class NodeViews
         }
 
         return told.Count == 0
-            ? ViewAnswer.Refuse(ViewAnswer.NodeSilent, silent[0].Why)
-            : ViewAnswer.Of(json =>
+            ? ViewResponse.Error(ViewResponse.NodeUnresponsive, silent[0].Why)
+            : ViewResponse.Of(json =>
             {
                 write(told, json);
-                WriteSilent(json, silent.Select(item => item.Node).Concat(CountedOut(wanted)));
+                WriteSilent(json, silent.Select(item => item.Node).Concat(SkippedNodes(wanted)));
             });
     }
 
     /// <summary>Reads a view of this node at the request of another node.</summary>
-    public async ValueTask<ViewReply> AnswerAsync(ViewRequest request, CancellationToken ct)
+    public async ValueTask<ViewReply> HandleAsync(ViewRequest request, CancellationToken ct)
     {
         if (!_views.TryGetValue(request.Name, out var view))
         {
             return new ViewReply
             {
-                Code = ViewAnswer.NotFound,
+                Code = ViewResponse.NotFound,
                 Message = $"This node has no view '{request.Name}'.",
             };
         }
@@ -152,7 +156,7 @@ internal sealed class NodeViews
             : null;
     }
 
-    private async ValueTask<ViewAnswer> ReadOneAsync(
+    private async ValueTask<ViewResponse> ReadOneAsync(
         INodeView view,
         NodeId node,
         ViewQuery query,
@@ -171,26 +175,29 @@ internal sealed class NodeViews
             request.Arguments.Add(name, value);
         }
 
-        var answer = await _cluster.Peers.AskAsync(
+        var answer = await _cluster.Peers.RequestAsync(
             node,
             ClusterMessages.View,
             request,
             ViewReply.Parser,
-            AnswerWithin,
+            ResponseTimeout,
             ct
         );
         if (answer.Reply is { } reply)
         {
             return reply.Code.Length == 0
-                ? new ViewAnswer(reply.Json.Memory)
-                : ViewAnswer.Refuse(reply.Code, reply.Message);
+                ? new ViewResponse(reply.Json.Memory)
+                : ViewResponse.Error(reply.Code, reply.Message);
         }
 
         var why = answer.Refusal?.Message ?? answer.Error?.Message ?? "the request failed";
-        return ViewAnswer.Refuse(ViewAnswer.NodeSilent, $"Node {node} did not respond: {why}");
+        return ViewResponse.Error(
+            ViewResponse.NodeUnresponsive,
+            $"Node {node} did not respond: {why}"
+        );
     }
 
-    private async ValueTask<ViewAnswer> ReadAllAsync(
+    private async ValueTask<ViewResponse> ReadAllAsync(
         INodeView view,
         IViewMerge merge,
         NodeId[] nodes,
@@ -199,7 +206,7 @@ internal sealed class NodeViews
     )
     {
         var reading = nodes.Select(node => ReadOneAsync(view, node, query, ct).AsTask()).ToList();
-        var answers = new List<ViewAnswer>(nodes.Length);
+        var answers = new List<ViewResponse>(nodes.Length);
         foreach (var answer in reading)
         {
             answers.Add(await answer);
@@ -207,7 +214,10 @@ internal sealed class NodeViews
 
         // All nodes reject an invalid query with the same error, so only the first error is returned.
         var refused = answers.FirstOrDefault(answer =>
-            answer.Code is not null and not ViewAnswer.NodeSilent and not ViewAnswer.NotFound
+            answer.Code
+                is not null
+                    and not ViewResponse.NodeUnresponsive
+                    and not ViewResponse.NotFound
         );
         if (refused.Code is not null)
         {
@@ -224,16 +234,16 @@ internal sealed class NodeViews
         try
         {
             var read = told.Zip(documents, (pair, json) => (pair.First, json.RootElement)).ToList();
-            return ViewAnswer.Of(json =>
+            return ViewResponse.Of(json =>
             {
                 merge.Write(read, query, json);
                 WriteSilent(
                     json,
                     nodes
                         .Zip(answers)
-                        .Where(pair => pair.Second.Code == ViewAnswer.NodeSilent)
+                        .Where(pair => pair.Second.Code == ViewResponse.NodeUnresponsive)
                         .Select(pair => pair.First)
-                        .Concat(merge.NamesCountedOut ? [] : CountedOut(query[NodeArgument]))
+                        .Concat(merge.ReportsDownNodes ? [] : SkippedNodes(query[NodeArgument]))
                 );
             });
         }
@@ -247,7 +257,7 @@ internal sealed class NodeViews
     /// Returns the nodes that a query for all nodes skips because they are down. Empty if the query
     /// selects a single node.
     /// </summary>
-    private IEnumerable<NodeId> CountedOut(string? wanted) =>
+    private IEnumerable<NodeId> SkippedNodes(string? wanted) =>
         wanted is null or "all" && _cluster is { } cluster
             ? cluster
                 .Members.Current.Members.Where(member =>
@@ -256,9 +266,9 @@ internal sealed class NodeViews
                 .Select(member => member.Id)
             : [];
 
-    private static ViewAnswer Unknown(string? node) =>
-        ViewAnswer.Refuse(
-            ViewAnswer.BadRequest,
+    private static ViewResponse Unknown(string? node) =>
+        ViewResponse.Error(
+            ViewResponse.BadRequest,
             $"'node' is '{node}'; expected the id of a node of this cluster, or 'all'."
         );
 

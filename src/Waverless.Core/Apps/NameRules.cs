@@ -33,7 +33,7 @@ public static class NameRules
             }
         }
 
-        return Refuse(name, underscoreMayLead: false);
+        return Validate(name, underscoreMayLead: false);
     }
 
     /// <summary>Checks the name of a function.</summary>
@@ -43,10 +43,10 @@ public static class NameRules
     public static string? RefuseFunction(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return Refuse(name, underscoreMayLead: true);
+        return Validate(name, underscoreMayLead: true);
     }
 
-    private static string? Refuse(string name, bool underscoreMayLead)
+    private static string? Validate(string name, bool underscoreMayLead)
     {
         if (name.Length == 0)
         {

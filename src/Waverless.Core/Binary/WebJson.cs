@@ -9,7 +9,7 @@ internal static class WebJson
 {
     public const string MediaType = "application/json";
 
-    public const string Reflects = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
+    public const string ReflectionWarning = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
 
     /// <summary>Returns the JSON metadata of a type.</summary>
     /// <exception cref="NotSupportedException">The type cannot be serialized as JSON.</exception>

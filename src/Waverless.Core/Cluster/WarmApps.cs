@@ -74,7 +74,7 @@ public sealed class WarmApps
     /// <summary>
     /// Returns the hashes and instance counts of the apps with the most instances.
     /// </summary>
-    internal ImmutableArray<(ulong Hash, int Instances)> Most(int count) =>
+    internal ImmutableArray<(ulong Hash, int Instances)> Top(int count) =>
         [
             .. _hashes
                 .Zip(_instances)

@@ -40,7 +40,7 @@ internal sealed partial class BackgroundTasks(
     public void Start(Func<Task> work)
     {
         activity?.Enter();
-        scheduler.StartApart(() => GuardAsync(work));
+        scheduler.StartDetached(() => GuardAsync(work));
     }
 
     /// <summary>Waits before the next attempt of work that could not be done.</summary>

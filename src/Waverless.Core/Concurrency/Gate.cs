@@ -10,7 +10,7 @@ namespace Waverless.Concurrency;
 /// <remarks>
 /// <para>
 /// Calls are normally admitted in order. If the oldest call has waited longer than
-/// <see cref="StandingMax"/>, the gate is overloaded and admits the newest call first (adaptive
+/// <see cref="LifoThreshold"/>, the gate is overloaded and admits the newest call first (adaptive
 /// LIFO). The oldest callers have probably timed out by then.
 /// </para>
 /// <para>
@@ -32,7 +32,7 @@ internal sealed class Gate(int concurrency, int queueMax, TimeProvider? time = n
     /// <summary>
     /// Waiting time of the oldest caller after which the newest caller is admitted first.
     /// </summary>
-    public static readonly TimeSpan StandingMax = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan LifoThreshold = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
     private readonly LinkedList<Waiter> _nested = new();
@@ -166,7 +166,7 @@ internal sealed class Gate(int concurrency, int queueMax, TimeProvider? time = n
             return _triggered.First!;
         }
 
-        var stands = time?.GetElapsedTime(caller.Value.Since) > StandingMax;
+        var stands = time?.GetElapsedTime(caller.Value.Since) > LifoThreshold;
         if (_triggered.First is { } triggered)
         {
             // Alternate between callers and triggered work during an overload.

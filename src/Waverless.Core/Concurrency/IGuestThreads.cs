@@ -49,7 +49,7 @@ internal interface IGuestThreads
     /// Signals that work is expected within a fraction of a millisecond. A sleeping thread wakes up
     /// and polls briefly. Has no effect if no thread is sleeping.
     /// </summary>
-    void Anticipate() { }
+    void ExpectWork() { }
 
     /// <summary>
     /// Releases the processor permit of the current guest thread, which is about to wait.
@@ -63,5 +63,5 @@ internal interface IGuestThreads
     /// Passes the processor permit of the current guest thread to another thread that waits for
     /// one. Returns when the current thread has a permit again.
     /// </summary>
-    void TakeTurns() { }
+    void Yield() { }
 }

@@ -31,7 +31,7 @@ internal sealed class NodeReadiness
     public Task Task => _ready.Task;
 
     /// <summary>Initializes the node on first use, and returns <see cref="Task"/>.</summary>
-    public Task Use()
+    public Task EnsureOpen()
     {
         if (
             !_ready.Task.IsCompleted

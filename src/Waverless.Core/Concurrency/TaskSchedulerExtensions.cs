@@ -6,7 +6,7 @@ internal static class TaskSchedulerExtensions
     /// Starts background work that does not inherit the caller's execution context, such as the
     /// current activity.
     /// </summary>
-    public static void StartApart(this TaskScheduler scheduler, Func<Task> work)
+    public static void StartDetached(this TaskScheduler scheduler, Func<Task> work)
     {
         if (ExecutionContext.IsFlowSuppressed())
         {

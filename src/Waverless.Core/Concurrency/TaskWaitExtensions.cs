@@ -12,7 +12,7 @@ internal static class TaskWaitExtensions
     /// The token was cancelled during the wait.
     /// </exception>
     public static Task OrCancelledAsync(this Task task, CancellationToken ct) =>
-        task.IsCompleted || !ct.CanBeCanceled ? task : FirstAsync(task, ct);
+        task.IsCompleted || !ct.CanBeCanceled ? task : WaitCoreAsync(task, ct);
 
     /// <inheritdoc cref="OrCancelledAsync(Task, CancellationToken)"/>
     public static async Task<T> OrCancelledAsync<T>(this Task<T> task, CancellationToken ct)
@@ -37,7 +37,7 @@ internal static class TaskWaitExtensions
     {
         if (!task.IsCompleted)
         {
-            var first = FirstOf(task);
+            var first = CreateSignal(task);
             await using var timer = time.CreateTimer(
                 static state =>
                     ((TaskCompletionSource)state!).TrySetException(new TimeoutException()),
@@ -45,19 +45,19 @@ internal static class TaskWaitExtensions
                 timeout,
                 Timeout.InfiniteTimeSpan
             );
-            await CancelledByAsync(first, ct);
+            await WaitForSignalAsync(first, ct);
         }
 
         await task;
     }
 
-    private static async Task FirstAsync(Task task, CancellationToken ct)
+    private static async Task WaitCoreAsync(Task task, CancellationToken ct)
     {
-        await CancelledByAsync(FirstOf(task), ct);
+        await WaitForSignalAsync(CreateSignal(task), ct);
         await task;
     }
 
-    private static TaskCompletionSource FirstOf(Task task)
+    private static TaskCompletionSource CreateSignal(Task task)
     {
         // GetAwaiter runs its callback on the current scheduler. Do not set
         // RunContinuationsAsynchronously. A cancelled wait must end before other code reacts to the
@@ -67,7 +67,7 @@ internal static class TaskWaitExtensions
         return first;
     }
 
-    private static async Task CancelledByAsync(TaskCompletionSource first, CancellationToken ct)
+    private static async Task WaitForSignalAsync(TaskCompletionSource first, CancellationToken ct)
     {
         await using var registration = ct.UnsafeRegister(
             static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token),

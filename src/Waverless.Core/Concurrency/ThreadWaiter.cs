@@ -16,7 +16,7 @@ internal sealed class ThreadWaiter(IGuestThreads threads)
     /// <summary>
     /// The pool of guest threads if the current thread belongs to it. Otherwise null.
     /// </summary>
-    public IGuestThreads? Own => threads.IsGuestThread ? threads : null;
+    public IGuestThreads? CurrentPool => threads.IsGuestThread ? threads : null;
 
     public T Wait<T>(ValueTask<T> call)
     {
@@ -47,11 +47,11 @@ internal sealed class ThreadWaiter(IGuestThreads threads)
     /// <summary>
     /// Lets other guests run if the current guest uses the processor for a long time.
     /// </summary>
-    public void TakeTurns()
+    public void Yield()
     {
         if (threads.IsGuestThread)
         {
-            threads.TakeTurns();
+            threads.Yield();
         }
     }
 

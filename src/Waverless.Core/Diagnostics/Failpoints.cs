@@ -17,18 +17,18 @@ internal static class Failpoints
 
     private static readonly Failpoint? Armed = Parse(
         Environment.GetEnvironmentVariable(Variable),
-        out Left
+        out RemainingHits
     );
 
-    private static int Left;
+    private static int RemainingHits;
 
     /// <summary>Ends the process if this failpoint is selected.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void Pass(Failpoint point)
+    public static void Hit(Failpoint point)
     {
         if (Armed is not null)
         {
-            Reach(point);
+            HitCore(point);
         }
     }
 
@@ -59,9 +59,9 @@ internal static class Failpoints
             : null;
     }
 
-    private static void Reach(Failpoint point)
+    private static void HitCore(Failpoint point)
     {
-        if (point != Armed || Interlocked.Decrement(ref Left) != 0)
+        if (point != Armed || Interlocked.Decrement(ref RemainingHits) != 0)
         {
             return;
         }

@@ -43,7 +43,7 @@ public sealed class EntityIndex<T>
     /// <summary>Common prefix of all keys in this index.</summary>
     internal string Prefix => $"{_area}{Name}/";
 
-    internal void Begin(string area) => _area = area;
+    internal void SetArea(string area) => _area = area;
 
     /// <summary>Returns the key of the index entry for an entity.</summary>
     internal KvKey KeyOf(T entity, KvKey key)

@@ -41,7 +41,7 @@ public sealed class EntityType<T>
         BuildKey = area + ".build";
         foreach (var index in indexes)
         {
-            index.Begin(area);
+            index.SetArea(area);
         }
     }
 

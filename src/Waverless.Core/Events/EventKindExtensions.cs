@@ -4,6 +4,6 @@ namespace Waverless.Events;
 internal static class EventKindExtensions
 {
     /// <summary>Returns whether a change of a key caused the event.</summary>
-    public static bool IsOfKey(this EventKind kind) =>
+    public static bool IsKeyChange(this EventKind kind) =>
         kind is EventKind.KeySet or EventKind.KeyDelete or EventKind.KeyExpired;
 }

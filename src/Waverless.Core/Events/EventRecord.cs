@@ -34,7 +34,7 @@ public sealed record EventRecord
     internal const byte VersionWithErrors = 2;
     internal const byte VersionWithTraceState = 3;
     private const int FixedBytes = 72;
-    private const int FlagsAt = 3;
+    private const int FlagsOffset = 3;
 
     /// <summary>Maximum size in bytes of a key's value that is stored in an event.</summary>
     internal const int ValueBytesMax = 16 * 1024;
@@ -105,9 +105,9 @@ public sealed record EventRecord
     {
         get
         {
-            var bytes = FixedBytes + Prefixed(Key.Length) + Prefixed(Payload.Length);
-            bytes += Prefixed(OrderingKey.Length) + Prefixed(Utf8Bytes(LastError));
-            bytes += Prefixed(Utf8Bytes(Source?.Source.App));
+            var bytes = FixedBytes + PrefixedBytes(Key.Length) + PrefixedBytes(Payload.Length);
+            bytes += PrefixedBytes(OrderingKey.Length) + PrefixedBytes(Utf8Bytes(LastError));
+            bytes += PrefixedBytes(Utf8Bytes(Source?.Source.App));
             if (Source is { } source)
             {
                 bytes += Leb128.Length((ulong)source.Source.Number);
@@ -115,7 +115,7 @@ public sealed record EventRecord
             }
 
             bytes += VersionNeeded > Version ? EventErrors.Bytes(Errors) : 0;
-            return Trace.State is { } state ? bytes + Prefixed(Utf8Bytes(state)) : bytes;
+            return Trace.State is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
         }
     }
 
@@ -125,7 +125,7 @@ public sealed record EventRecord
         to[0] = VersionNeeded;
         to[1] = (byte)Kind;
         to[2] = Trace.Flags;
-        to[FlagsAt] = (byte)Flags;
+        to[FlagsOffset] = (byte)Flags;
         BinaryPrimitives.WriteInt32LittleEndian(to[4..], Attempt);
         BinaryPrimitives.WriteInt32LittleEndian(to[8..], Cascade.Depth);
         BinaryPrimitives.WriteUInt32LittleEndian(to[12..], Cascade.RootNode);
@@ -165,10 +165,10 @@ public sealed record EventRecord
     /// Returns whether an encoded event has the flag <see cref="EventFlags.WantsOldValue"/>. Such an
     /// event needs the value that its key had before the commit.
     /// </summary>
-    internal static bool AsksForOldValue(ReadOnlySpan<byte> encoded) =>
-        encoded.Length > FlagsAt
+    internal static bool WantsOldValue(ReadOnlySpan<byte> encoded) =>
+        encoded.Length > FlagsOffset
         && encoded[0] >= VersionWithErrors
-        && (encoded[FlagsAt] & (byte)EventFlags.WantsOldValue) != 0;
+        && (encoded[FlagsOffset] & (byte)EventFlags.WantsOldValue) != 0;
 
     /// <summary>
     /// Returns an encoded record with the key's previous value as its payload. <paramref name="value"/>
@@ -242,7 +242,7 @@ public sealed record EventRecord
             OrderingKey = orderingKey.IsEmpty ? default : orderingKey.ToArray(),
             LastError = TextOf(lastError),
             Source = source,
-            Flags = encoded[0] == Version ? EventFlags.None : (EventFlags)encoded[FlagsAt],
+            Flags = encoded[0] == Version ? EventFlags.None : (EventFlags)encoded[FlagsOffset],
             Errors = errors,
         };
     }
@@ -300,7 +300,7 @@ public sealed record EventRecord
     private static int Utf8Bytes(string? text) =>
         text is null ? 0 : Encoding.UTF8.GetByteCount(text);
 
-    private static int Prefixed(int bytes) => Leb128.Length((ulong)bytes) + bytes;
+    private static int PrefixedBytes(int bytes) => Leb128.Length((ulong)bytes) + bytes;
 
     private static void Append(ref Span<byte> to, ReadOnlySpan<byte> bytes)
     {

@@ -28,31 +28,31 @@ internal static class HistoryCodec
         to.Clear();
         HistoryRecordHeader.Write(to, entry);
         var cause = entry.Cause;
-        to.Text(entry.Function.App);
-        to.Text(entry.Function.Function);
-        to.Bytes(cause.Key.Span);
-        to.Text(entry.Version);
-        to.Text(cause.Method);
-        to.Text(cause.Path);
-        to.Text(cause.Caller?.ToString());
-        to.Text(cause.ReplayOf?.ToString());
-        to.Text(entry.Error);
-        to.Text(cause.Event?.Source.App);
+        to.WriteText(entry.Function.App);
+        to.WriteText(entry.Function.Function);
+        to.WriteBytes(cause.Key.Span);
+        to.WriteText(entry.Version);
+        to.WriteText(cause.Method);
+        to.WriteText(cause.Path);
+        to.WriteText(cause.Caller?.ToString());
+        to.WriteText(cause.ReplayOf?.ToString());
+        to.WriteText(entry.Error);
+        to.WriteText(cause.Event?.Source.App);
         if (cause.Event is { } source)
         {
-            to.Number((ulong)source.Source.Number);
-            to.Number(source.Revision);
-            to.Number((ulong)source.Ordinal);
+            to.WriteNumber((ulong)source.Source.Number);
+            to.WriteNumber(source.Revision);
+            to.WriteNumber((ulong)source.Ordinal);
         }
 
-        to.Payload(entry.Input);
-        to.Payload(entry.Output);
-        to.Number((ulong)entry.Lines.Count);
+        to.WritePayload(entry.Input);
+        to.WritePayload(entry.Output);
+        to.WriteNumber((ulong)entry.Lines.Count);
         foreach (var line in entry.Lines)
         {
-            to.Number((ulong)line.AfterMicros);
-            to.Byte((byte)line.Level);
-            to.Text(line.Text);
+            to.WriteNumber((ulong)line.AfterMicros);
+            to.WriteByte((byte)line.Level);
+            to.WriteText(line.Text);
         }
 
         return to.ToArray();
@@ -64,23 +64,23 @@ internal static class HistoryCodec
     public static HistoryEntry? Decode(ReadOnlySpan<byte> record)
     {
         var head = new HistoryRecordHeader(record);
-        if (!head.IsKnown)
+        if (!head.IsSupported)
         {
             return null;
         }
 
         var rest = record[HistoryRecordHeader.Bytes..];
         if (
-            !TryText(ref rest, out var app)
-            || !TryText(ref rest, out var function)
+            !TryReadText(ref rest, out var app)
+            || !TryReadText(ref rest, out var function)
             || app is null
             || function is null
             || !Leb128.TryReadBytes(ref rest, out var key)
-            || !TryText(ref rest, out var version)
-            || !TryCause(ref rest, key, out var cause, out var error)
-            || !TryPayload(ref rest, out var input)
-            || !TryPayload(ref rest, out var output)
-            || !TryLines(ref rest, out var lines)
+            || !TryReadText(ref rest, out var version)
+            || !TryReadCause(ref rest, key, out var cause, out var error)
+            || !TryReadPayload(ref rest, out var input)
+            || !TryReadPayload(ref rest, out var output)
+            || !TryReadLines(ref rest, out var lines)
         )
         {
             return null;
@@ -110,7 +110,7 @@ internal static class HistoryCodec
         };
     }
 
-    private static bool TryCause(
+    private static bool TryReadCause(
         scoped ref ReadOnlySpan<byte> rest,
         ReadOnlySpan<byte> key,
         out HistoryCause cause,
@@ -120,12 +120,12 @@ internal static class HistoryCodec
         cause = default;
         error = null;
         if (
-            !TryText(ref rest, out var method)
-            || !TryText(ref rest, out var path)
-            || !TryText(ref rest, out var caller)
-            || !TryText(ref rest, out var replayOf)
-            || !TryText(ref rest, out error)
-            || !TryText(ref rest, out var eventApp)
+            !TryReadText(ref rest, out var method)
+            || !TryReadText(ref rest, out var path)
+            || !TryReadText(ref rest, out var caller)
+            || !TryReadText(ref rest, out var replayOf)
+            || !TryReadText(ref rest, out error)
+            || !TryReadText(ref rest, out var eventApp)
             || !EventRecord.TryReadSource(ref rest, eventApp, out var source)
         )
         {
@@ -144,13 +144,16 @@ internal static class HistoryCodec
         return true;
     }
 
-    private static bool TryPayload(scoped ref ReadOnlySpan<byte> rest, out HistoryPayload payload)
+    private static bool TryReadPayload(
+        scoped ref ReadOnlySpan<byte> rest,
+        out HistoryPayload payload
+    )
     {
         payload = default;
         if (
             !Leb128.TryRead(ref rest, out var length)
             || length > long.MaxValue
-            || !TryText(ref rest, out var contentType)
+            || !TryReadText(ref rest, out var contentType)
             || !Leb128.TryReadBytes(ref rest, out var bytes)
         )
         {
@@ -165,7 +168,10 @@ internal static class HistoryCodec
         return true;
     }
 
-    private static bool TryLines(scoped ref ReadOnlySpan<byte> rest, out List<HistoryLine> lines)
+    private static bool TryReadLines(
+        scoped ref ReadOnlySpan<byte> rest,
+        out List<HistoryLine> lines
+    )
     {
         lines = [];
         if (!Leb128.TryRead(ref rest, out var count) || count > HistoryLimits.LinesMax)
@@ -182,7 +188,7 @@ internal static class HistoryCodec
 
             var level = (LogLevel)rest[0];
             rest = rest[1..];
-            if (!TryText(ref rest, out var text))
+            if (!TryReadText(ref rest, out var text))
             {
                 return false;
             }
@@ -193,7 +199,7 @@ internal static class HistoryCodec
         return rest.IsEmpty;
     }
 
-    private static bool TryText(scoped ref ReadOnlySpan<byte> rest, out string? text)
+    private static bool TryReadText(scoped ref ReadOnlySpan<byte> rest, out string? text)
     {
         var isThere = Leb128.TryReadBytes(ref rest, out var bytes);
         text = bytes.IsEmpty ? null : Encoding.UTF8.GetString(bytes);

@@ -6,13 +6,13 @@ namespace Waverless.History;
 /// <summary>Records the metrics of the invocation history.</summary>
 internal sealed class HistoryMetrics
 {
-    private readonly Counter<long> _kept;
+    private readonly Counter<long> _stored;
     private readonly Counter<long> _dropped;
 
     public HistoryMetrics(IMeterFactory meters, IHistoryStore store)
     {
         var meter = meters.Create(WaverlessTelemetry.MeterName);
-        _kept = meter.CreateCounter<long>(
+        _stored = meter.CreateCounter<long>(
             WaverlessTelemetry.HistoryKept,
             "{invocation}",
             "Invocations that were written to the history."
@@ -30,8 +30,8 @@ internal sealed class HistoryMetrics
         );
     }
 
-    public void Kept(int count) => _kept.Add(count);
+    public void RecordStored(int count) => _stored.Add(count);
 
-    public void Dropped(int count, string reason) =>
+    public void RecordDropped(int count, string reason) =>
         _dropped.Add(count, new KeyValuePair<string, object?>("reason", reason));
 }

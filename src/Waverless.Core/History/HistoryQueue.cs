@@ -25,7 +25,7 @@ internal sealed class HistoryQueue(
         {
             if (_bytes + record.Length > HistoryLimits.QueueBytesMax)
             {
-                metrics.Dropped(1, "queue_full");
+                metrics.RecordDropped(1, "queue_full");
                 return;
             }
 
@@ -88,11 +88,11 @@ internal sealed class HistoryQueue(
 
             if (TryAppend(batch))
             {
-                metrics.Kept(batch.Count);
+                metrics.RecordStored(batch.Count);
             }
             else
             {
-                metrics.Dropped(batch.Count, "store_failed");
+                metrics.RecordDropped(batch.Count, "store_failed");
             }
 
             flush?.SetResult();

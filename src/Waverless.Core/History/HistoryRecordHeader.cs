@@ -23,7 +23,7 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
     private readonly ReadOnlySpan<byte> _record = record;
 
     /// <summary>Whether the record has a header in a supported version.</summary>
-    public bool IsKnown => _record.Length >= Bytes && _record[0] == Version;
+    public bool IsSupported => _record.Length >= Bytes && _record[0] == Version;
 
     public TriggerKind Trigger => (TriggerKind)_record[1];
 
@@ -37,45 +37,50 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
 
     public int Attempt => BinaryPrimitives.ReadInt32LittleEndian(_record[4..]);
 
-    public long StartedMicros => Long(8);
+    public long StartedMicros => ReadInt64(8);
 
-    public long DurationMicros => Long(16);
+    public long DurationMicros => ReadInt64(16);
 
     public long EndedMicros => StartedMicros + DurationMicros;
 
     public HistoryId Id =>
-        new(BinaryPrimitives.ReadUInt32LittleEndian(_record[24..]), Long(28), (ulong)Long(36));
+        new(
+            BinaryPrimitives.ReadUInt32LittleEndian(_record[24..]),
+            ReadInt64(28),
+            (ulong)ReadInt64(36)
+        );
 
-    public TraceRef Trace => new((ulong)Long(44), (ulong)Long(52), (ulong)Long(60), _record[76]);
+    public TraceRef Trace =>
+        new((ulong)ReadInt64(44), (ulong)ReadInt64(52), (ulong)ReadInt64(60), _record[76]);
 
     public int Partition => _record[77];
 
-    public ulong Span => (ulong)Long(68);
+    public ulong Span => (ulong)ReadInt64(68);
 
-    private long Long(int at) => BinaryPrimitives.ReadInt64LittleEndian(_record[at..]);
+    private long ReadInt64(int at) => BinaryPrimitives.ReadInt64LittleEndian(_record[at..]);
 
     public static void Write(HistoryWriter to, HistoryEntry entry)
     {
-        to.Byte(Version);
-        to.Byte((byte)entry.Trigger);
-        to.Byte((byte)entry.Outcome);
-        to.Byte(
+        to.WriteByte(Version);
+        to.WriteByte((byte)entry.Trigger);
+        to.WriteByte((byte)entry.Outcome);
+        to.WriteByte(
             (byte)(
                 (entry.IsCold ? Cold : 0)
                 | (entry.IsRedacted ? Redacted : 0)
                 | (entry.IsMasked ? Masked : 0)
             )
         );
-        to.Fixed(entry.Attempt);
-        to.Fixed(entry.StartedMicros);
-        to.Fixed(entry.DurationMicros);
-        to.Fixed((int)entry.Id.Node);
-        to.Fixed(entry.Id.Boot);
-        to.Fixed((long)entry.Id.Number);
-        to.Fixed((long)entry.Trace.TraceHigh);
-        to.Fixed((long)entry.Trace.TraceLow);
-        to.Fixed((long)entry.Trace.Span);
-        to.Fixed((long)entry.Span);
-        to.Fixed(entry.Trace.Flags | (entry.Partition << 8));
+        to.WriteFixed(entry.Attempt);
+        to.WriteFixed(entry.StartedMicros);
+        to.WriteFixed(entry.DurationMicros);
+        to.WriteFixed((int)entry.Id.Node);
+        to.WriteFixed(entry.Id.Boot);
+        to.WriteFixed((long)entry.Id.Number);
+        to.WriteFixed((long)entry.Trace.TraceHigh);
+        to.WriteFixed((long)entry.Trace.TraceLow);
+        to.WriteFixed((long)entry.Trace.Span);
+        to.WriteFixed((long)entry.Span);
+        to.WriteFixed(entry.Trace.Flags | (entry.Partition << 8));
     }
 }

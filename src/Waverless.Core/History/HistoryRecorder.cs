@@ -51,7 +51,7 @@ internal sealed class HistoryRecorder(
             || (
                 end.Result.IsCompleted
                 && failure is null
-                && !function.Sampler.Keeps(end.At, end.Ticks)
+                && !function.Sampler.ShouldKeep(end.At, end.Ticks)
             )
         )
         {
@@ -74,7 +74,7 @@ internal sealed class HistoryRecorder(
         var input = HistoryPayload.Of(
             payload.Bytes,
             payload.ContentType,
-            call.Event?.Kind.IsOfKey() == true ? null : sensitive,
+            call.Event?.Kind.IsKeyChange() == true ? null : sensitive,
             ref isMasked
         );
         var output = HistoryPayload.Of(
@@ -127,7 +127,7 @@ internal sealed class HistoryRecorder(
             Method = RecordedTarget.MethodOf(call),
             Path = path,
             Caller = call.CalledBy.App is null ? null : call.CalledBy,
-            ReplayOf = call.Replay?.Of,
+            ReplayOf = call.Replay?.OriginalId,
         };
         if (call.Event is not { } record)
         {

@@ -9,30 +9,30 @@ namespace Waverless.History;
 /// <param name="ticksPerSecond">Frequency of the clock that measures run times.</param>
 internal sealed class HistorySampler(long ticksPerSecond)
 {
-    // The estimated 99th percentile of the run time is multiplied by Up after a slower run, and by
-    // Down after any other run. Up * Down^99 is about 1, so the estimate is stable when 1 run in 100
-    // is slower than the estimate.
-    private const double Down = 0.999;
-    private const double Up = 1.104;
+    // The estimated 99th percentile of the run time is multiplied by GrowthFactor after a slower run,
+    // and by DecayFactor after any other run. GrowthFactor * DecayFactor^99 is about 1, so the estimate
+    // is stable when 1 run in 100 is slower than the estimate.
+    private const double DecayFactor = 0.999;
+    private const double GrowthFactor = 1.104;
 
     private long _secondEnds = long.MinValue;
     private int _kept;
     private int _slow;
-    private int _passed;
-    private double _usualMost;
+    private int _skipped;
+    private double _p99Ticks;
 
     /// <summary>Estimated 99th percentile of the run time, in ticks.</summary>
-    public double UsualMost => _usualMost;
+    public double P99Ticks => _p99Ticks;
 
     /// <summary>
     /// Counts a successful invocation. Returns whether to store it in the history.
     /// </summary>
     /// <param name="now">End time in ticks.</param>
     /// <param name="ticks">Run time in ticks.</param>
-    public bool Keeps(long now, long ticks)
+    public bool ShouldKeep(long now, long ticks)
     {
-        var isSlow = ticks > _usualMost;
-        _usualMost = isSlow ? (_usualMost * Up) + 1 : _usualMost * Down;
+        var isSlow = ticks > _p99Ticks;
+        _p99Ticks = isSlow ? (_p99Ticks * GrowthFactor) + 1 : _p99Ticks * DecayFactor;
         if (now >= _secondEnds)
         {
             _secondEnds = now + ticksPerSecond;
@@ -45,9 +45,9 @@ internal sealed class HistorySampler(long ticksPerSecond)
             return true;
         }
 
-        if (++_passed >= HistoryLimits.SampledOneOf)
+        if (++_skipped >= HistoryLimits.SampledOneOf)
         {
-            _passed = 0;
+            _skipped = 0;
             return true;
         }
 

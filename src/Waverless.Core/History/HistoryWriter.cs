@@ -16,37 +16,37 @@ internal sealed class HistoryWriter
 
     public byte[] ToArray() => _buffer.WrittenSpan.ToArray();
 
-    public void Byte(byte value)
+    public void WriteByte(byte value)
     {
         _buffer.GetSpan(1)[0] = value;
         _buffer.Advance(1);
     }
 
-    public void Fixed(int value)
+    public void WriteFixed(int value)
     {
         BinaryPrimitives.WriteInt32LittleEndian(_buffer.GetSpan(sizeof(int)), value);
         _buffer.Advance(sizeof(int));
     }
 
-    public void Fixed(long value)
+    public void WriteFixed(long value)
     {
         BinaryPrimitives.WriteInt64LittleEndian(_buffer.GetSpan(sizeof(long)), value);
         _buffer.Advance(sizeof(long));
     }
 
-    public void Number(ulong value) =>
+    public void WriteNumber(ulong value) =>
         _buffer.Advance(Leb128.Write(_buffer.GetSpan(Leb128.BytesMax), value));
 
-    public void Bytes(ReadOnlySpan<byte> bytes)
+    public void WriteBytes(ReadOnlySpan<byte> bytes)
     {
-        Number((ulong)bytes.Length);
+        WriteNumber((ulong)bytes.Length);
         _buffer.Write(bytes);
     }
 
     /// <summary>
     /// Writes a string, truncated to the maximum length. Null is written as an empty string.
     /// </summary>
-    public void Text(string? text)
+    public void WriteText(string? text)
     {
         var kept = text.AsSpan();
         if (kept.Length > HistoryLimits.TextCharsMax)
@@ -57,15 +57,15 @@ internal sealed class HistoryWriter
         }
 
         var length = Encoding.UTF8.GetByteCount(kept);
-        Number((ulong)length);
+        WriteNumber((ulong)length);
         _buffer.Advance(Encoding.UTF8.GetBytes(kept, _buffer.GetSpan(length)));
     }
 
-    public void Payload(in HistoryPayload payload)
+    public void WritePayload(in HistoryPayload payload)
     {
-        Number((ulong)payload.Length);
-        Text(payload.ContentType);
-        Number((ulong)payload.Bytes.Length);
+        WriteNumber((ulong)payload.Length);
+        WriteText(payload.ContentType);
+        WriteNumber((ulong)payload.Bytes.Length);
         foreach (var part in payload.Bytes)
         {
             _buffer.Write(part.Span);

@@ -17,7 +17,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
         await queue.FlushAsync();
         var search = new PageSearch(filter);
         store.Read(search);
-        return search.Take();
+        return search.ToPage();
     }
 
     /// <summary>Returns the entry with the given id, or null if it is not stored.</summary>
@@ -44,7 +44,7 @@ internal sealed class EntrySearch(HistoryId id) : IHistorySearch
     public bool Visit(ReadOnlySpan<byte> record)
     {
         var head = new HistoryRecordHeader(record);
-        if (!head.IsKnown || head.Id != id)
+        if (!head.IsSupported || head.Id != id)
         {
             return true;
         }

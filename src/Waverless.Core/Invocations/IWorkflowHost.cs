@@ -28,11 +28,11 @@ internal interface IWorkflowHost
     ulong EventRevision { get; }
 
     /// <summary>Converts a failure of the store to the error of the invocation.</summary>
-    InvocationRefusedException Refusal(StorageException failure);
+    InvocationRefusedException ToException(StorageException failure);
 
     /// <summary>Throws if the function may not commit a batch.</summary>
     /// <exception cref="InvocationRefusedException">The batch is not allowed.</exception>
-    void Demand(KvBatch batch);
+    void DemandAccess(KvBatch batch);
 
     /// <summary>
     /// Commits a batch immediately, even though an atomic function normally commits only when it

@@ -27,7 +27,12 @@ internal sealed record IncomingRequest(
     /// Headers with credentials. They are not stored, so requests that are processed later do not
     /// have them.
     /// </summary>
-    private static readonly string[] _secret = ["Authorization", "Cookie", "Proxy-Authorization"];
+    private static readonly string[] _secretHeaders =
+    [
+        "Authorization",
+        "Cookie",
+        "Proxy-Authorization",
+    ];
 
     /// <summary>Media type of the body. Null if the request has none.</summary>
     public string? ContentType => RequestValues.Find(Headers, "Content-Type");
@@ -78,7 +83,7 @@ internal sealed record IncomingRequest(
             json.WriteStartObject("headers");
             foreach (var (name, value) in request.Headers)
             {
-                if (!_secret.Contains(name, StringComparer.OrdinalIgnoreCase))
+                if (!_secretHeaders.Contains(name, StringComparer.OrdinalIgnoreCase))
                 {
                     json.WriteString(name, value);
                 }

@@ -65,7 +65,7 @@ public sealed class Invocation
     /// <summary>
     /// Whether an event or a batch of events started the function. If so, a failed attempt is retried.
     /// </summary>
-    internal bool IsOfEvent => Event is not null || Window is not null;
+    internal bool IsEventTriggered => Event is not null || Window is not null;
 
     /// <summary>
     /// Current attempt of the job that this invocation runs. Null if the invocation does not run a
@@ -92,7 +92,7 @@ public sealed class Invocation
     /// Timestamp at which the current run began. It is updated when the function runs again after a
     /// conflict.
     /// </summary>
-    internal long Began { get; set; }
+    internal long StartTimestamp { get; set; }
 
     /// <summary>
     /// Call that started the invocation. Null if an event or another function started it.
@@ -105,7 +105,7 @@ public sealed class Invocation
     /// <summary>
     /// Time by which the app must begin its response to the HTTP request in <see cref="Exchange"/>.
     /// </summary>
-    internal Deadline AnswerBy { get; init; }
+    internal Deadline ResponseDeadline { get; init; }
 
     /// <summary>Address of the calling function. Default if no function made the call.</summary>
     internal FunctionAddress CalledBy { get; init; }
@@ -114,25 +114,25 @@ public sealed class Invocation
     internal Invocation? Parent { get; init; }
 
     /// <summary>Whether the invocation shares the concurrency slot of one of its callers.</summary>
-    internal bool SharesPlace { get; init; }
+    internal bool SharesSlot { get; init; }
 
     /// <summary>
     /// Concurrency limiter of the function, in which the invocation holds a slot. Null if the
     /// invocation has no slot of its own.
     /// </summary>
     internal Gate? Gate =>
-        SharesPlace ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;
+        SharesSlot ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;
 
     /// <summary>
     /// Reason why the invocation, or a function that it called, last waited. Null if neither has waited.
     /// </summary>
-    internal IWaitReason? Blocked { get; set; }
+    internal IWaitReason? WaitReason { get; set; }
 
     /// <summary>
     /// Sentence for error messages that describes what the invocation waited for. Empty if it did
     /// not wait.
     /// </summary>
-    internal string BlockedText => Blocked is { } blocked ? $" {blocked.Describe()}." : "";
+    internal string WaitReasonText => WaitReason is { } blocked ? $" {blocked.Describe()}." : "";
 
     /// <summary>
     /// Invocations on other nodes that wait for this invocation, with the direct caller first. Null

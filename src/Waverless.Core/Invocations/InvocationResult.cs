@@ -35,7 +35,7 @@ public readonly record struct InvocationResult(
     public int HttpStatus => Head?.Status ?? 200;
 
     /// <summary>Headers that the function has set for the HTTP response. Default: none.</summary>
-    public IReadOnlyList<KeyValuePair<string, string>> HttpHeaders => Head?.Sent ?? [];
+    public IReadOnlyList<KeyValuePair<string, string>> HttpHeaders => Head?.ClientHeaders ?? [];
 
     /// <summary>Status and headers of the HTTP response. Null if the function has set none.</summary>
     internal ResponseHead? Head
@@ -74,7 +74,7 @@ public readonly record struct InvocationResult(
     /// Returns this result with the function's address added to the error message, unless the message
     /// already contains the address.
     /// </summary>
-    internal InvocationResult Naming(FunctionAddress function)
+    internal InvocationResult WithFunction(FunctionAddress function)
     {
         var address = function.ToString();
         return Error is { } error && error.Contains(address, StringComparison.Ordinal)

@@ -16,7 +16,7 @@ internal sealed record ResponseHead(
         RequestValues.Find(Headers, BlobBody.Header) is { } blob ? BlobBody.Decode(blob) : null;
 
     /// <summary>Headers that clients receive.</summary>
-    public ImmutableArray<KeyValuePair<string, string>> Sent =>
+    public ImmutableArray<KeyValuePair<string, string>> ClientHeaders =>
         RequestValues.Find(Headers, BlobBody.Header) is null
             ? Headers
             : Headers.RemoveAll(header => header.Key == BlobBody.Header);

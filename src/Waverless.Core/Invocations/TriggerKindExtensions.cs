@@ -4,6 +4,6 @@ namespace Waverless.Invocations;
 internal static class TriggerKindExtensions
 {
     /// <summary>Returns whether the trigger is a change of a key.</summary>
-    public static bool IsOfKey(this TriggerKind kind) =>
+    public static bool IsKeyTrigger(this TriggerKind kind) =>
         kind is TriggerKind.KeySet or TriggerKind.KeyDelete or TriggerKind.KeyExpired;
 }

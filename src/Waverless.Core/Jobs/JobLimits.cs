@@ -8,7 +8,7 @@ internal static class JobLimits
     /// <summary>
     /// Maximum size of a response that is stored with the status of its job, in bytes.
     /// </summary>
-    public const int ResultBytesMax = IdempotencyLimits.AnswerBytesMax;
+    public const int ResultBytesMax = IdempotencyLimits.ResponseBytesMax;
 
     /// <summary>Maximum number of characters in an error message or a progress description.</summary>
     public const int TextCharsMax = 1_024;
@@ -17,7 +17,7 @@ internal static class JobLimits
     public const int ScannedMax = 1_000;
 
     /// <summary>Default time for which the status of a job is kept after the job has ended.</summary>
-    public static readonly TimeSpan RetentionDefault = TimeSpan.FromDays(7);
+    public static readonly TimeSpan DefaultRetention = TimeSpan.FromDays(7);
 
     /// <summary>
     /// Time for which the status of an unfinished job is kept after its last change. The job's remaining
@@ -37,8 +37,8 @@ internal static class JobLimits
     /// <summary>
     /// Maximum time that a read waits for a new job to arrive from the partition that enqueued the job.
     /// </summary>
-    public static readonly TimeSpan ArrivalMax = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ArrivalTimeout = TimeSpan.FromSeconds(2);
 
-    public static string Cut(string text) =>
+    public static string Truncate(string text) =>
         text.Length <= TextCharsMax ? text : text[..TextCharsMax];
 }

@@ -9,7 +9,7 @@ namespace Waverless.Jobs;
 internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
 {
     private readonly Lock _lock = new();
-    private (double Value, string? Text)? _latest;
+    private (double Value, string? Text)? _pending;
     private (double Value, string? Text)? _last;
     private bool _isWriting;
 
@@ -29,8 +29,8 @@ internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
     {
         lock (_lock)
         {
-            _latest = _last = (value, text);
-            runs.Report(id, _latest.Value);
+            _pending = _last = (value, text);
+            runs.Report(id, _pending.Value);
             if (_isWriting)
             {
                 return;
@@ -60,8 +60,8 @@ internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
     {
         lock (_lock)
         {
-            var latest = _latest;
-            _latest = null;
+            var latest = _pending;
+            _pending = null;
             _isWriting = latest is not null;
             return latest;
         }

@@ -23,7 +23,7 @@ public sealed record JobQuery
     /// <summary>Maximum number of jobs, from 1 to 1,000. Default: 100.</summary>
     public int Limit { get; init; } = 100;
 
-    internal bool Covers(Job job) =>
+    internal bool Matches(Job job) =>
         (State is null || State == job.State)
         && (Function is null || Function == job.Function.Function);
 }

@@ -165,7 +165,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     /// Returns an error if a job's response is too large to pass to the continuation job or the calling
     /// workflow. Otherwise, returns null.
     /// </summary>
-    public static InvocationResult? Refuse(
+    public static InvocationResult? ValidateResult(
         FunctionAddress function,
         JobTag tag,
         in InvocationResult result
@@ -279,7 +279,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             Function = new FunctionAddress(home.App, function),
             Attempts = record.Attempt,
             CreatedAt = Time(record.CreatedMs),
-            Error = record.LastError is { } error ? JobLimits.Cut(error) : null,
+            Error = record.LastError is { } error ? JobLimits.Truncate(error) : null,
             User = tag.User,
         };
 

@@ -21,7 +21,7 @@ internal sealed class JobRuns(
 )
 {
     /// <summary>Time before a status is read for the second time.</summary>
-    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    public static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<JobId, JobRun> _runs = new();
     private readonly ConcurrentDictionary<JobId, TaskCompletionSource> _changes = new();
@@ -37,9 +37,9 @@ internal sealed class JobRuns(
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
         var id = new JobId(tag.Key, lane.Inbox.Id);
-        var run = new JobRun(records.Now, lane.Inbox.Ownership.Ends);
+        var run = new JobRun(records.Now, lane.Inbox.Ownership.Token);
         _runs[id] = run;
-        while (!lane.Inbox.Ownership.IsOver)
+        while (!lane.Inbox.Ownership.HasEnded)
         {
             var (job, number) = await ReadAsync(id, CancellationToken.None);
             if (job is { State: JobState.Cancelled } or { IsCancelling: true })
@@ -75,7 +75,7 @@ internal sealed class JobRuns(
     }
 
     /// <summary>Waits until a job or workflow has ended, and returns its status.</summary>
-    /// <param name="id">Id that is passed to <see cref="Changed"/> when the status changes.</param>
+    /// <param name="id">Id that is passed to <see cref="NotifyChanged"/> when the status changes.</param>
     /// <param name="read">Reads the status. Returns null if there is none, which ends the wait.</param>
     /// <param name="hasEnded">Returns whether a status is final.</param>
     /// <param name="longestPause">Maximum time between two reads of the status.</param>
@@ -92,7 +92,7 @@ internal sealed class JobRuns(
         try
         {
             for (
-                var pause = FirstPause;
+                var pause = FirstPollDelay;
                 ;
                 pause = pause * 2 < longestPause ? pause * 2 : longestPause
             )
@@ -112,12 +112,12 @@ internal sealed class JobRuns(
         {
             // Removes the entry from _changes. Other callers that wait for the same id read the status
             // and wait again.
-            Changed(id);
+            NotifyChanged(id);
         }
     }
 
     /// <summary>Resumes the callers that wait for a job, so that they read its status.</summary>
-    public void Changed(JobId id)
+    public void NotifyChanged(JobId id)
     {
         if (_changes.TryRemove(id, out var waiting))
         {

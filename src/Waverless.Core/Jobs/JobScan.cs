@@ -67,7 +67,7 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
                 if (
                     JobId.IsKey(key)
                     && JobJson.Read(new JobId(key, partition), entry.Value) is { } job
-                    && query.Covers(job)
+                    && query.Matches(job)
                 )
                 {
                     _found.Add((key, job));

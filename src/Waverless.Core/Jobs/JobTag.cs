@@ -42,7 +42,7 @@ internal sealed record JobTag(
             return new JobTag("", Caller: caller);
         }
 
-        if (!IsOne(record.Key.Span))
+        if (!IsJobKey(record.Key.Span))
         {
             return null;
         }
@@ -60,7 +60,7 @@ internal sealed record JobTag(
     /// <param name="key">Key of the event's record.</param>
     public static ReadOnlyMemory<byte> RequestIn(ReadOnlyMemory<byte> key)
     {
-        for (var line = IsOne(key.Span) ? 0 : Lines; line < Lines; line++)
+        for (var line = IsJobKey(key.Span) ? 0 : Lines; line < Lines; line++)
         {
             key = key[(key.Span.IndexOf((byte)Separator) + 1)..];
         }
@@ -82,7 +82,7 @@ internal sealed record JobTag(
         return [.. Encoding.UTF8.GetBytes(tag), .. request];
     }
 
-    private static bool IsOne(ReadOnlySpan<byte> key) => key.StartsWith("job\n"u8);
+    private static bool IsJobKey(ReadOnlySpan<byte> key) => key.StartsWith("job\n"u8);
 
     private static FunctionAddress? Address(string text) =>
         FunctionAddress.TryParse(text, out var address) ? address : null;

@@ -60,8 +60,8 @@ public static class JobsExtensions
 
     /// <inheritdoc
     /// cref="EnqueueJsonAsync{T}(IJobs, string, T, JsonTypeInfo{T}, JobOptions?, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<string> EnqueueJsonAsync<T>(
         this IJobs jobs,
         string function,

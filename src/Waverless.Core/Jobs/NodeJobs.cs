@@ -9,10 +9,10 @@ namespace Waverless.Jobs;
 internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready) : IJobs
 {
     /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>
-    private static readonly TimeSpan ArrivingMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxInTransitAge = TimeSpan.FromSeconds(10);
 
     /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(250);
 
     public JobQueue Queue { get; } = new(commits);
 
@@ -24,7 +24,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     )
     {
         var chosen = options ?? JobOptions.Default;
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen);
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
         var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
@@ -52,7 +52,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             return null;
         }
 
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return (await ReadAsync(parsed, ct)).Job;
     }
 
@@ -62,7 +62,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 parsed,
                 () => FindAsync(id, ct),
                 static job => job.HasEnded,
-                LongestPause,
+                MaxPollDelay,
                 ct
             )
             : default;
@@ -82,7 +82,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             );
         }
 
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return await new JobScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct);
     }
 
@@ -93,7 +93,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             return false;
         }
 
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         while (true)
         {
             var (job, number) = await ReadAsync(parsed, ct);
@@ -118,7 +118,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
             if (result.IsCommitted)
             {
                 runs.Cancel(parsed);
-                runs.Changed(parsed);
+                runs.NotifyChanged(parsed);
                 return true;
             }
 
@@ -140,14 +140,14 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         {
             var found = await runs.ReadAsync(id, ct);
             var age = commits.Jobs.NowMs - id.CreatedMs;
-            var mayArrive = age >= 0 && age < ArrivingMax.TotalMilliseconds;
-            if (found.Job is not null || !mayArrive || waited >= JobLimits.ArrivalMax)
+            var mayArrive = age >= 0 && age < MaxInTransitAge.TotalMilliseconds;
+            if (found.Job is not null || !mayArrive || waited >= JobLimits.ArrivalTimeout)
             {
                 return found;
             }
 
-            await runs.Tasks.DelayAsync(JobRuns.FirstPause).OrCancelledAsync(ct);
-            waited += JobRuns.FirstPause;
+            await runs.Tasks.DelayAsync(JobRuns.FirstPollDelay).OrCancelledAsync(ct);
+            waited += JobRuns.FirstPollDelay;
         }
     }
 }

@@ -37,11 +37,11 @@ internal sealed class AppKvStore(
     )
     {
         ArgumentNullException.ThrowIfNull(keys);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var began = commits.Metrics.Begin();
         var places = keys.Select(key => (key, commits.PartitionOf(app, key.Span), key)).ToList();
         var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
-        commits.Metrics.Scanned(app, began, new KvPage([.. entries.OfType<KvEntry>()], null));
+        commits.Metrics.RecordScan(app, began, new KvPage([.. entries.OfType<KvEntry>()], null));
         return entries;
     }
 
@@ -51,7 +51,7 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return await ScanAsync(new PartitionId(app, partition), range, ct);
     }
 
@@ -59,16 +59,16 @@ internal sealed class AppKvStore(
     {
         ArgumentNullException.ThrowIfNull(scan);
         ArgumentOutOfRangeException.ThrowIfLessThan(scan.Range.Limit, 1);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var partition = new PartitionId(app, scan.Partition);
-        var tokens = await TokensAsync(partition, ct);
+        var tokens = await GetScanTokenAsync(partition, ct);
         var range = scan.Continuation is { } text
-            ? tokens.Open(scan.Range, text, commits.Limits.KeyBytesMax)
+            ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;
         var page = await ScanAsync(partition, range, ct);
         return new KvScanPage(
             page.Entries,
-            page.Next is null ? null : tokens.Seal(scan.Range, page.Entries[^1].Key)
+            page.Next is null ? null : tokens.Create(scan.Range, page.Entries[^1].Key)
         );
     }
 
@@ -80,11 +80,14 @@ internal sealed class AppKvStore(
     {
         var began = commits.Metrics.Begin();
         var page = await commits.Engine.ScanAsync(partition, range, default, ct);
-        commits.Metrics.Scanned(app, began, page);
+        commits.Metrics.RecordScan(app, began, page);
         return page;
     }
 
-    private async ValueTask<ScanToken> TokensAsync(PartitionId partition, CancellationToken ct)
+    private async ValueTask<ScanToken> GetScanTokenAsync(
+        PartitionId partition,
+        CancellationToken ct
+    )
     {
         var engine = commits.Engine;
         var secret =
@@ -95,7 +98,7 @@ internal sealed class AppKvStore(
             );
         return new ScanToken(secret, engine.Incarnation, partition)
         {
-            Shared = engine is ISharedTokenSecret shared
+            SharedSecret = engine is ISharedTokenSecret shared
                 ? await shared.SharedTokenSecretAsync(ct)
                 : null,
         };
@@ -126,7 +129,7 @@ internal sealed class AppKvStore(
     /// </summary>
     public async ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct)
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var operations = batch.Commit.Mark();
         var result = await commits.CommitQuietlyAsync(new PartitionId(app, 0), batch.Commit, ct);
         batch.Commit.ResetTo(operations);
@@ -138,7 +141,7 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return blobs.OpenWrite(commits.PartitionOf(app, key.Span), key);
     }
 
@@ -147,7 +150,7 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return await blobs.OpenReadAsync(commits.PartitionOf(app, key.Span), key, ct);
     }
 
@@ -173,7 +176,7 @@ internal sealed class AppKvStore(
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct = default
     )
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var watched = commits.Engine.WatchAsync(new PartitionId(app, partition), after, ct);
         await foreach (var change in watched.WithCancellation(ct))
         {
@@ -188,7 +191,7 @@ internal sealed class AppKvStore(
         CancellationToken ct
     )
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var name = new LockName(commits.PartitionOf(app, key.Span), new KvKey(key.Span.ToArray()));
         while (true)
         {
@@ -250,13 +253,13 @@ internal sealed class AppKvStore(
         CancellationToken ct
     )
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return await GetAsync(key, into, ct);
     }
 
     private async ValueTask<CommitResult> CommitWhenReadyAsync(KvBatch batch, CancellationToken ct)
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return await Commit(batch, ct);
     }
 }

@@ -27,7 +27,7 @@ internal static class KeyEraser
         {
             var next = Math.Min(after + CommitsPerStep, until);
             commit.Clear();
-            commit.Forget(key.Span, after, next);
+            commit.EraseHistory(key.Span, after, next);
             var result = await commits.CommitAsync(partition.App, partition, commit, default, ct);
             if (!result.IsCommitted)
             {

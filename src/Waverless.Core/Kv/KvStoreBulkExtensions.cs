@@ -8,8 +8,8 @@ namespace Waverless.Kv;
 /// <summary>Methods that read or change many keys of an app.</summary>
 public static class KvStoreBulkExtensions
 {
-    private static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan DelayMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Reads the values of several keys as JSON. All keys of a partition come from the same
@@ -37,8 +37,8 @@ public static class KvStoreBulkExtensions
 
     /// <inheritdoc
     /// cref="GetManyJsonAsync{T}(IKvStore, IReadOnlyCollection{KvKey}, JsonTypeInfo{T}, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<IReadOnlyList<T?>> GetManyJsonAsync<T>(
         this IKvStore store,
         IReadOnlyCollection<KvKey> keys,
@@ -118,7 +118,11 @@ public static class KvStoreBulkExtensions
 
     private static async ValueTask CommitAsync(IKvStore store, KvBatch batch, CancellationToken ct)
     {
-        for (var delay = DelayMin; ; delay = delay * 2 < DelayMax ? delay * 2 : DelayMax)
+        for (
+            var delay = MinRetryDelay;
+            ;
+            delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay
+        )
         {
             var result = await store.CommitAsync(batch, ct);
             if (result.IsCommitted)

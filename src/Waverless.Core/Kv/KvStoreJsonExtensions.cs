@@ -33,8 +33,8 @@ public static class KvStoreJsonExtensions
             : default;
 
     /// <inheritdoc cref="GetJsonAsync{T}(IKvStore, KvKey, JsonTypeInfo{T}, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<T?> GetJsonAsync<T>(
         this IKvStore store,
         KvKey key,
@@ -58,8 +58,8 @@ public static class KvStoreJsonExtensions
 
     /// <inheritdoc
     /// cref="SetJsonAsync{T}(IKvStore, KvKey, T, JsonTypeInfo{T}, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<CommitResult> SetJsonAsync<T>(
         this IKvStore store,
         KvKey key,
@@ -88,8 +88,8 @@ public static class KvStoreJsonExtensions
 
     /// <inheritdoc
     /// cref="SetJsonAsync{T}(IKvStore, KvKey, T, JsonTypeInfo{T}, TimeSpan, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<CommitResult> SetJsonAsync<T>(
         this IKvStore store,
         KvKey key,
@@ -111,8 +111,8 @@ public static class KvStoreJsonExtensions
     }
 
     /// <inheritdoc cref="SetJson{T}(KvBatch, KvKey, T, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static KvBatch SetJson<T>(this KvBatch batch, KvKey key, T value) =>
         batch.SetJson(key, value, WebJson.TypeOf<T>());
 
@@ -140,8 +140,8 @@ public static class KvStoreJsonExtensions
     }
 
     /// <inheritdoc cref="SetJson{T}(KvBatch, KvKey, T, JsonTypeInfo{T}, TimeSpan)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static KvBatch SetJson<T>(this KvBatch batch, KvKey key, T value, TimeSpan lifetime) =>
         batch.SetJson(key, value, WebJson.TypeOf<T>(), lifetime);
 }

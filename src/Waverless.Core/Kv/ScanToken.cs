@@ -21,22 +21,24 @@ internal sealed class ScanToken(
     PartitionId partition
 )
 {
-    private const byte Own = 1;
-    private const byte OfCluster = 2;
-    private const int HeadBytes = 1 + sizeof(uint);
-    private const int SealBytes = 16;
+    private const byte LocalVersion = 1;
+    private const byte ClusterVersion = 2;
+    private const int HeaderBytes = 1 + sizeof(uint);
+    private const int SignatureBytes = 16;
 
     /// <summary>Secret that the nodes of a cluster share. Null if there is none.</summary>
-    public ReadOnlyMemory<byte>? Shared { get; init; }
+    public ReadOnlyMemory<byte>? SharedSecret { get; init; }
 
     /// <summary>Creates the token for a page whose last key is <paramref name="last"/>.</summary>
-    public string Seal(in KvRange range, KvKey last)
+    public string Create(in KvRange range, KvKey last)
     {
-        var token = new byte[HeadBytes + SealBytes + last.Span.Length];
-        token[0] = Shared is null ? Own : OfCluster;
+        var token = new byte[HeaderBytes + SignatureBytes + last.Span.Length];
+        token[0] = SharedSecret is null ? LocalVersion : ClusterVersion;
         BinaryPrimitives.WriteUInt32LittleEndian(token.AsSpan(1), IncarnationOf(token[0]));
-        last.Span.CopyTo(token.AsSpan(HeadBytes + SealBytes));
-        Compute(token[0], range, last.Span).AsSpan(0, SealBytes).CopyTo(token.AsSpan(HeadBytes));
+        last.Span.CopyTo(token.AsSpan(HeaderBytes + SignatureBytes));
+        ComputeSignature(token[0], range, last.Span)
+            .AsSpan(0, SignatureBytes)
+            .CopyTo(token.AsSpan(HeaderBytes));
         return Base64Url.EncodeToString(token);
     }
 
@@ -45,20 +47,23 @@ internal sealed class ScanToken(
     /// <c>ForeignRevision</c>: the token belongs to another incarnation of the store.
     /// <c>TokenInvalid</c>: the token was not created for this scan.
     /// </exception>
-    public KvRange Open(in KvRange range, string text, int keyBytesMax)
+    public KvRange Parse(in KvRange range, string text, int keyBytesMax)
     {
-        var bytesMax = HeadBytes + SealBytes + keyBytesMax;
+        var bytesMax = HeaderBytes + SignatureBytes + keyBytesMax;
         if (text.Length > Base64Url.GetEncodedLength(bytesMax) || Decode(text) is not { } token)
         {
             throw Invalid("its format is invalid");
         }
 
-        if (token.Length <= HeadBytes + SealBytes || token[0] is not (Own or OfCluster))
+        if (
+            token.Length <= HeaderBytes + SignatureBytes
+            || token[0] is not (LocalVersion or ClusterVersion)
+        )
         {
             throw Invalid("its version is not supported");
         }
 
-        if (token[0] == OfCluster && Shared is null)
+        if (token[0] == ClusterVersion && SharedSecret is null)
         {
             throw Invalid("the node has not received the cluster's secret yet; try again later");
         }
@@ -73,11 +78,11 @@ internal sealed class ScanToken(
             );
         }
 
-        var last = token.AsSpan(HeadBytes + SealBytes);
-        var seal = token.AsSpan(HeadBytes, SealBytes);
+        var last = token.AsSpan(HeaderBytes + SignatureBytes);
+        var seal = token.AsSpan(HeaderBytes, SignatureBytes);
         if (
             !CryptographicOperations.FixedTimeEquals(
-                Compute(token[0], range, last).AsSpan(0, SealBytes),
+                ComputeSignature(token[0], range, last).AsSpan(0, SignatureBytes),
                 seal
             )
         )
@@ -111,11 +116,11 @@ internal sealed class ScanToken(
     private static StorageException Invalid(string why) =>
         new(StorageError.TokenInvalid, $"scan: the continuation token cannot be used: {why}");
 
-    private uint IncarnationOf(byte version) => version == Own ? incarnation : 0;
+    private uint IncarnationOf(byte version) => version == LocalVersion ? incarnation : 0;
 
-    private byte[] Compute(byte version, in KvRange range, ReadOnlySpan<byte> last)
+    private byte[] ComputeSignature(byte version, in KvRange range, ReadOnlySpan<byte> last)
     {
-        var key = version == Own ? secret : Shared!.Value;
+        var key = version == LocalVersion ? secret : SharedSecret!.Value;
         using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, key.Span);
         Span<byte> numbers = stackalloc byte[2 + 2 * sizeof(int)];
         numbers[0] = version;

@@ -8,7 +8,7 @@ namespace Waverless.Locks;
 /// </summary>
 /// <param name="waiter">The blocked invocation. Its callers are blocked too.</param>
 /// <param name="bound">Cancellation source that can end the wait.</param>
-internal abstract class BlockedInvocation(Invocation waiter, WaitBound bound) : IWaitReason
+internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation bound) : IWaitReason
 {
     public Invocation Waiter => waiter;
 

@@ -10,7 +10,7 @@ namespace Waverless.Locks;
 internal sealed class BlockedSet
 {
     private readonly Dictionary<Invocation, int> _waits = [];
-    private readonly Dictionary<Gate, List<Invocation>> _places = [];
+    private readonly Dictionary<Gate, List<Invocation>> _slotHolders = [];
 
     public BlockedSet(IEnumerable<BlockedInvocation> waits)
     {
@@ -20,13 +20,13 @@ internal sealed class BlockedSet
         }
     }
 
-    public bool Has(Invocation invocation) => _waits.ContainsKey(invocation);
+    public bool Contains(Invocation invocation) => _waits.ContainsKey(invocation);
 
     /// <summary>
     /// Returns the blocked invocations that hold a slot in the given concurrency limiter.
     /// </summary>
-    public IReadOnlyList<Invocation> At(Gate gate) =>
-        _places.TryGetValue(gate, out var places) ? places : [];
+    public IReadOnlyList<Invocation> HoldersOf(Gate gate) =>
+        _slotHolders.TryGetValue(gate, out var places) ? places : [];
 
     /// <summary>Removes a waiting invocation that is not part of a deadlock.</summary>
     public void Remove(BlockedInvocation wait)
@@ -41,7 +41,7 @@ internal sealed class BlockedSet
             _waits.Remove(blocked);
             if (blocked.Gate is { } gate)
             {
-                _places[gate].Remove(blocked);
+                _slotHolders[gate].Remove(blocked);
             }
         }
     }
@@ -56,9 +56,9 @@ internal sealed class BlockedSet
                 continue;
             }
 
-            if (!_places.TryGetValue(gate, out var places))
+            if (!_slotHolders.TryGetValue(gate, out var places))
             {
-                _places[gate] = places = [];
+                _slotHolders[gate] = places = [];
             }
 
             places.Add(blocked);

@@ -26,7 +26,7 @@ internal sealed class DeadlockDetector(
 )
 {
     /// <summary>Time between two checks.</summary>
-    public static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// A deadlock check includes the other nodes of the cluster each time the oldest wait has lasted this
@@ -56,7 +56,7 @@ internal sealed class DeadlockDetector(
 
         for (var waiter = wait.Waiter; waiter is not null; waiter = waiter.Parent)
         {
-            waiter.Blocked = wait;
+            waiter.WaitReason = wait;
         }
 
         lock (_lock)
@@ -99,12 +99,12 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // After a successful wait, clear Blocked on the invocation and its callers. After a failed
+        // After a successful wait, clear WaitReason on the invocation and its callers. After a failed
         // wait, keep the property, because their timeout errors use it to report the cause.
         var waiter = isGranted ? wait.Waiter : null;
         for (; waiter is not null; waiter = waiter.Parent)
         {
-            waiter.Blocked = waiter.Blocked == wait ? null : waiter.Blocked;
+            waiter.WaitReason = waiter.WaitReason == wait ? null : waiter.WaitReason;
         }
     }
 
@@ -113,12 +113,12 @@ internal sealed class DeadlockDetector(
         var inCluster = Task.CompletedTask;
         do
         {
-            await Task.Delay(LookInterval, time, stopping);
+            await Task.Delay(CheckInterval, time, stopping);
             if (findInCluster is not null && inCluster.IsCompleted && IsClusterDue())
             {
                 inCluster = EndInClusterAsync(findInCluster);
             }
-        } while (Look());
+        } while (Check());
     }
 
     private bool IsClusterDue()
@@ -149,7 +149,7 @@ internal sealed class DeadlockDetector(
     /// <summary>
     /// Checks for deadlocks once. Returns false if no invocation is waiting.
     /// </summary>
-    private bool Look()
+    private bool Check()
     {
         List<(BlockedInvocation Wait, string Deadlock)> ended = [];
         bool goesOn;
@@ -159,7 +159,7 @@ internal sealed class DeadlockDetector(
                 .Where(wait => wait.Checks > 0 && !wait.IsGranted)
                 .Take(ComparedMax)
                 .ToList();
-            while (FindCircle(waits) is { } circle)
+            while (FindCycle(waits) is { } circle)
             {
                 ended.Add(circle);
                 waits.Remove(circle.Wait);
@@ -185,7 +185,7 @@ internal sealed class DeadlockDetector(
     /// Finds a deadlock. Returns null if there is none. Removes invocations from
     /// <paramref name="waits"/> until each remaining invocation is blocked by another in the list.
     /// </summary>
-    private static (BlockedInvocation Wait, string Deadlock)? FindCircle(
+    private static (BlockedInvocation Wait, string Deadlock)? FindCycle(
         List<BlockedInvocation> waits
     )
     {
@@ -204,14 +204,14 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        return waits.Count == 0 ? null : Follow(waits, blocked);
+        return waits.Count == 0 ? null : TraceCycle(waits, blocked);
     }
 
     /// <summary>
     /// Finds a cycle by following each waiting invocation to its blocker. Returns null if a lock on
     /// that path has been released in the meantime.
     /// </summary>
-    private static (BlockedInvocation Wait, string Deadlock)? Follow(
+    private static (BlockedInvocation Wait, string Deadlock)? TraceCycle(
         List<BlockedInvocation> waits,
         BlockedSet blocked
     )

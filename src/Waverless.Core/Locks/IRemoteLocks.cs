@@ -10,7 +10,7 @@ namespace Waverless.Locks;
 internal interface IRemoteLocks
 {
     /// <summary>Returns whether this node owns the partition.</summary>
-    bool IsHere(PartitionId partition);
+    bool IsLocal(PartitionId partition);
 
     /// <summary>
     /// Waits until the node that owns the partition has granted the lock and stored its record.

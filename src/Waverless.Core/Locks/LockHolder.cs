@@ -11,7 +11,7 @@ namespace Waverless.Locks;
 /// </param>
 internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease = null)
 {
-    private TaskCompletionSource _turn = NewTurn();
+    private TaskCompletionSource _granted = NewGrantSource();
     private volatile bool _isLost;
     private int _isEnded;
 
@@ -27,7 +27,7 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     /// <summary>
     /// Function on another node that requested the lock. Null if there is none.
     /// </summary>
-    public string? AskedBy { get; set; }
+    public string? RequestedBy { get; set; }
 
     /// <summary>
     /// The remote invocation that requested the lock and the callers that are waiting for that
@@ -49,16 +49,16 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     /// Number that identifies the request on the requesting node. 0 if the request was not sent to another
     /// node.
     /// </summary>
-    public ulong Hold { get; set; }
+    public ulong RequestId { get; set; }
 
     /// <summary>Whether another node owns the partition of the lock.</summary>
-    public bool IsElsewhere { get; set; }
+    public bool IsRemote { get; set; }
 
     /// <summary>Whether the lock was granted by another node and has been released.</summary>
     public bool IsEnded => Volatile.Read(ref _isEnded) != 0;
 
     /// <summary>Task that completes when the lock is granted.</summary>
-    public Task Turn => _turn.Task;
+    public Task Granted => _granted.Task;
 
     /// <summary>
     /// Entry in the lock's queue. Null after the lock was released. Access is synchronized by the lock
@@ -91,13 +91,13 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public IReadOnlyList<InvocationRef> ChainOf(ulong bootId) =>
         Owner?.CallChain(bootId) ?? RemoteChain ?? [];
 
-    public void Grant() => _turn.TrySetResult();
+    public void Grant() => _granted.TrySetResult();
 
     /// <summary>Cancels the request if the lock was not granted yet.</summary>
-    public void GiveUp() => _turn.TrySetCanceled();
+    public void Cancel() => _granted.TrySetCanceled();
 
     /// <summary>Resets the request, so that it can wait in another queue.</summary>
-    public void BeginAgain() => _turn = NewTurn();
+    public void Reset() => _granted = NewGrantSource();
 
     /// <summary>
     /// Marks the lock as released. Used for locks that were granted by another node. Returns false if
@@ -105,10 +105,10 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     /// </summary>
     public bool TryEnd() => Interlocked.Exchange(ref _isEnded, 1) == 0;
 
-    private static TaskCompletionSource NewTurn() =>
+    private static TaskCompletionSource NewGrantSource() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public void Lose()
+    public void MarkLost()
     {
         _isLost = true;
         OnLost?.Invoke();

@@ -7,7 +7,7 @@ internal sealed partial class LockLeases
     private void Renew(LockHolder holder)
     {
         _renewed.TryAdd(holder, 0);
-        if (Volatile.Read(ref _renews) == 0 && Interlocked.Exchange(ref _renews, 1) == 0)
+        if (Volatile.Read(ref _isRenewing) == 0 && Interlocked.Exchange(ref _isRenewing, 1) == 0)
         {
             Start(RenewAllAsync);
         }
@@ -18,7 +18,7 @@ internal sealed partial class LockLeases
     {
         while (true)
         {
-            await Task.Delay(RenewEvery, _time, _stopping);
+            await Task.Delay(RenewInterval, _time, _stopping);
             foreach (var holder in _renewed.Keys)
             {
                 await RenewAsync(holder);
@@ -31,8 +31,8 @@ internal sealed partial class LockLeases
 
             // Interlocked.Exchange is a full memory barrier. If another thread adds a lock right now,
             // either the check below sees that lock, or the other thread starts a new renewal loop.
-            Interlocked.Exchange(ref _renews, 0);
-            if (_renewed.IsEmpty || Interlocked.Exchange(ref _renews, 1) != 0)
+            Interlocked.Exchange(ref _isRenewing, 0);
+            if (_renewed.IsEmpty || Interlocked.Exchange(ref _isRenewing, 1) != 0)
             {
                 return;
             }
@@ -41,9 +41,9 @@ internal sealed partial class LockLeases
 
     private async ValueTask RenewAsync(LockHolder holder)
     {
-        if (!holder.IsElsewhere)
+        if (!holder.IsRemote)
         {
-            await RenewHereAsync(holder);
+            await RenewLocalAsync(holder);
             return;
         }
 
@@ -57,7 +57,7 @@ internal sealed partial class LockLeases
         }
         else if (isHeld == false || NowMs >= holder.DeadlineMs)
         {
-            Lose(holder);
+            MarkLost(holder);
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed partial class LockLeases
     /// Renews the lease of a lock in a partition that this node owns. Returns false if the lock is
     /// lost or its state is unknown.
     /// </summary>
-    public async ValueTask<bool> RenewHereAsync(LockHolder holder)
+    public async ValueTask<bool> RenewLocalAsync(LockHolder holder)
     {
         var deadlineMs = NowMs + (LeaseSeconds * 1_000L);
         var commit = new Commit();
@@ -81,7 +81,7 @@ internal sealed partial class LockLeases
 
         if (result.Status == CommitStatus.ConditionFailed || NowMs >= holder.DeadlineMs)
         {
-            Lose(holder);
+            MarkLost(holder);
         }
 
         return false;
@@ -94,21 +94,21 @@ internal sealed partial class LockLeases
         {
             // Wait in short steps, so that this task ends soon if the lock is released before its lease
             // expires.
-            await Task.Delay(left < RenewEvery ? left : RenewEvery, _time, _stopping);
+            await Task.Delay(left < RenewInterval ? left : RenewInterval, _time, _stopping);
             left = TimeSpan.FromMilliseconds(holder.DeadlineMs - NowMs);
         }
 
-        Lose(holder);
+        MarkLost(holder);
     }
 
-    private void Lose(LockHolder holder)
+    private void MarkLost(LockHolder holder)
     {
         _renewed.TryRemove(holder, out _);
         if (IsHeld(holder))
         {
             // Mark the lock as lost before it is granted to the next request, so that it never has
             // two holders.
-            holder.Lose();
+            holder.MarkLost();
             Release(holder);
         }
     }

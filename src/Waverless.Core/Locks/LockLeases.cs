@@ -19,7 +19,7 @@ internal sealed partial class LockLeases
     /// </summary>
     public const int LeaseSeconds = 30;
 
-    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(LeaseSeconds / 3.0);
+    private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(LeaseSeconds / 3.0);
 
     private readonly LockTable _table = new();
     private readonly ConcurrentDictionary<PartitionId, ReleasedRecords> _released = new();
@@ -30,8 +30,8 @@ internal sealed partial class LockLeases
     private readonly TaskScheduler _scheduler;
     private readonly IRemoteLocks? _remote;
     private readonly CancellationToken _stopping;
-    private ulong _lastHold;
-    private int _renews;
+    private ulong _lastRequestId;
+    private int _isRenewing;
 
     /// <param name="commits">Stores the locks.</param>
     /// <param name="time">Clock of the node.</param>
@@ -73,9 +73,9 @@ internal sealed partial class LockLeases
     /// <summary>Lease duration of locks that are renewed automatically.</summary>
     public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(LeaseSeconds);
 
-    /// <inheritdoc cref="LockTable.FindOwnerBefore"/>
-    public Invocation? FindOwnerBefore(LockHolder holder, Func<Invocation, bool> isOfKind) =>
-        _table.FindOwnerBefore(holder, isOfKind);
+    /// <inheritdoc cref="LockTable.FindBlocker"/>
+    public Invocation? FindBlocker(LockHolder holder, Func<Invocation, bool> isOfKind) =>
+        _table.FindBlocker(holder, isOfKind);
 
     /// <inheritdoc cref="LockTable.HeldBy"/>
     public string? HeldBy(LockName name) => _table.HeldBy(name);
@@ -95,21 +95,21 @@ internal sealed partial class LockLeases
     public List<LockState> States() => _table.States();
 
     /// <summary>
-    /// Requests a lock. <see cref="LockHolder.Turn"/> completes when the lock is granted.
+    /// Requests a lock. <see cref="LockHolder.Granted"/> completes when the lock is granted.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// There are too many locks and requests on the node.
     /// </exception>
     public LockHolder Request(LockName name, LockMode mode, TimeSpan? lease = null) =>
-        IsHere(name.Partition)
-            ? RequestHere(name, mode, lease)
-            : new LockHolder(name, mode, lease) { IsElsewhere = true, Hold = NextHold() };
+        IsLocal(name.Partition)
+            ? RequestLocal(name, mode, lease)
+            : new LockHolder(name, mode, lease) { IsRemote = true, RequestId = NextRequestId() };
 
     /// <summary>Requests a lock in a partition that this node owns.</summary>
     /// <exception cref="InvocationRefusedException">
     /// There are too many locks and requests on the node.
     /// </exception>
-    public LockHolder RequestHere(LockName name, LockMode mode, TimeSpan? lease) =>
+    public LockHolder RequestLocal(LockName name, LockMode mode, TimeSpan? lease) =>
         _table.Request(name, mode, lease) ?? throw TooMany();
 
     /// <summary>
@@ -121,7 +121,7 @@ internal sealed partial class LockLeases
     {
         while (true)
         {
-            if (holder.IsElsewhere)
+            if (holder.IsRemote)
             {
                 if (await _remote!.AcquireAsync(holder, ct))
                 {
@@ -129,21 +129,21 @@ internal sealed partial class LockLeases
                 }
 
                 // This node has become the owner of the partition in the meantime.
-                holder.IsElsewhere = false;
-                holder.BeginAgain();
+                holder.IsRemote = false;
+                holder.Reset();
                 if (!_table.TryAdd(holder))
                 {
                     throw TooMany();
                 }
             }
 
-            if (await WaitHereAsync(holder, ct))
+            if (await WaitLocalAsync(holder, ct))
             {
                 return;
             }
 
-            holder.IsElsewhere = true;
-            holder.Hold = NextHold();
+            holder.IsRemote = true;
+            holder.RequestId = NextRequestId();
         }
     }
 
@@ -152,17 +152,17 @@ internal sealed partial class LockLeases
     /// the owner, the request is withdrawn and the method returns false.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    public async ValueTask<bool> WaitHereAsync(LockHolder holder, CancellationToken ct)
+    public async ValueTask<bool> WaitLocalAsync(LockHolder holder, CancellationToken ct)
     {
         await using var registration = ct.UnsafeRegister(
-            static state => ((LockHolder)state!).GiveUp(),
+            static state => ((LockHolder)state!).Cancel(),
             holder
         );
         try
         {
             // Await the task directly. With Task.WaitAsync, the invocation would continue on the
             // thread pool instead of its own scheduler.
-            await holder.Turn;
+            await holder.Granted;
         }
         catch (OperationCanceledException)
         {
@@ -170,7 +170,7 @@ internal sealed partial class LockLeases
             throw;
         }
 
-        if (IsHere(holder.Name.Partition))
+        if (IsLocal(holder.Name.Partition))
         {
             return true;
         }
@@ -184,9 +184,9 @@ internal sealed partial class LockLeases
     /// <exception cref="InvocationRefusedException">The record could not be written.</exception>
     public async ValueTask RecordAsync(LockHolder holder)
     {
-        if (!holder.IsElsewhere)
+        if (!holder.IsRemote)
         {
-            await RecordHereAsync(holder);
+            await RecordLocalAsync(holder);
         }
 
         if (holder.Lease is { } lease)
@@ -199,11 +199,11 @@ internal sealed partial class LockLeases
         }
     }
 
-    private async ValueTask RecordHereAsync(LockHolder holder)
+    private async ValueTask RecordLocalAsync(LockHolder holder)
     {
         var (partition, key) = holder.Name;
         holder.DeadlineMs = NowMs + (long)(holder.Lease ?? Lease).TotalMilliseconds;
-        holder.Record = LockRecord.KeyOf(key, BootId, NextHold());
+        holder.Record = LockRecord.KeyOf(key, BootId, NextRequestId());
         var commit = new Commit();
         var value = LockRecord.ValueOf(holder.Mode);
         commit.PutUntil(holder.Record, value, holder.DeadlineMs, KeyArea.System);
@@ -221,7 +221,7 @@ internal sealed partial class LockLeases
                 );
             }
 
-            Failpoints.Pass(Failpoint.LockTaken);
+            Failpoints.Hit(Failpoint.LockTaken);
             holder.Token = result.Revision;
         }
         catch
@@ -230,7 +230,7 @@ internal sealed partial class LockLeases
             throw;
         }
 
-        if (holder.IsLost || !IsHere(partition))
+        if (holder.IsLost || !IsLocal(partition))
         {
             // The new owner of the partition has no record of this lock and may have granted it to
             // another request.
@@ -262,7 +262,7 @@ internal sealed partial class LockLeases
         var why = "the store did not respond.";
         try
         {
-            if (await RemoveRecordsAsync(partition, LockRecord.IsOf(BootId)))
+            if (await RemoveRecordsAsync(partition, LockRecord.MatchesBoot(BootId)))
             {
                 _swept.TryAdd(partition, true);
                 return;
@@ -287,7 +287,7 @@ internal sealed partial class LockLeases
     public void Release(LockHolder holder, bool recordIsGone = false)
     {
         _renewed.TryRemove(holder, out _);
-        if (holder.IsElsewhere)
+        if (holder.IsRemote)
         {
             if (holder.TryEnd())
             {
@@ -303,7 +303,7 @@ internal sealed partial class LockLeases
     /// <summary>Releases a lock and deletes its record immediately.</summary>
     public async ValueTask ReleaseAsync(LockHolder holder)
     {
-        if (holder.IsElsewhere)
+        if (holder.IsRemote)
         {
             _renewed.TryRemove(holder, out _);
             if (holder.TryEnd())
@@ -321,7 +321,7 @@ internal sealed partial class LockLeases
         {
             // If the commit fails, the record is deleted when its lease expires.
             await CommitAsync(holder.Name.Partition, commit);
-            Failpoints.Pass(Failpoint.LockReleased);
+            Failpoints.Hit(Failpoint.LockReleased);
         }
     }
 
@@ -334,7 +334,7 @@ internal sealed partial class LockLeases
     {
         foreach (var holder in _table.HoldersOf(partition))
         {
-            Lose(holder);
+            MarkLost(holder);
         }
 
         await RemoveRecordsAsync(partition, static _ => false);
@@ -382,11 +382,11 @@ internal sealed partial class LockLeases
 
     /// <summary>Returns whether a lock has not been released yet.</summary>
     public bool IsHeld(LockHolder holder) =>
-        holder.IsElsewhere ? !holder.IsEnded : _table.IsHeld(holder);
+        holder.IsRemote ? !holder.IsEnded : _table.IsHeld(holder);
 
-    private bool IsHere(PartitionId partition) => _remote?.IsHere(partition) ?? true;
+    private bool IsLocal(PartitionId partition) => _remote?.IsLocal(partition) ?? true;
 
-    private ulong NextHold() => Interlocked.Increment(ref _lastHold);
+    private ulong NextRequestId() => Interlocked.Increment(ref _lastRequestId);
 
     private static InvocationRefusedException TooMany() =>
         new(

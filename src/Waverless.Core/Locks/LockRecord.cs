@@ -34,7 +34,7 @@ internal static class LockRecord
     /// <summary>
     /// Returns a function that checks whether a record contains the given boot id.
     /// </summary>
-    public static Func<ReadOnlyMemory<byte>, bool> IsOf(ulong boot) =>
+    public static Func<ReadOnlyMemory<byte>, bool> MatchesBoot(ulong boot) =>
         key => key.Length > 16 && BinaryPrimitives.ReadUInt64BigEndian(key.Span[^16..]) == boot;
 
     public static ReadOnlySpan<byte> ValueOf(LockMode mode) =>

@@ -91,7 +91,7 @@ internal sealed class LockTable
             [
                 .. _queues
                     .Where(queue => queue.Key.Partition == partition)
-                    .SelectMany(queue => queue.Value.Where(holder => holder.Turn.IsCompleted)),
+                    .SelectMany(queue => queue.Value.Where(holder => holder.Granted.IsCompleted)),
             ];
         }
     }
@@ -100,7 +100,7 @@ internal sealed class LockTable
     /// Returns the first invocation that blocks a lock request and matches
     /// <paramref name="isOfKind"/>. Returns null if there is none.
     /// </summary>
-    public Invocation? FindOwnerBefore(LockHolder holder, Func<Invocation, bool> isOfKind)
+    public Invocation? FindBlocker(LockHolder holder, Func<Invocation, bool> isOfKind)
     {
         lock (_lock)
         {
@@ -126,7 +126,7 @@ internal sealed class LockTable
         lock (_lock)
         {
             return _queues.TryGetValue(name, out var queue) && queue.First?.Value is { } first
-                ? first.Owner?.Address.ToString() ?? first.AskedBy
+                ? first.Owner?.Address.ToString() ?? first.RequestedBy
                 : null;
         }
     }
@@ -136,7 +136,9 @@ internal sealed class LockTable
     {
         lock (_lock)
         {
-            var held = _queues.Values.Sum(queue => queue.Count(holder => holder.Turn.IsCompleted));
+            var held = _queues.Values.Sum(queue =>
+                queue.Count(holder => holder.Granted.IsCompleted)
+            );
             return (held, _entries - held);
         }
     }
@@ -179,7 +181,7 @@ internal sealed class LockTable
     {
         // The first waiter is blocked by the lock's holders. Later waiters are also blocked by the
         // first waiter: for example, a reader must wait for a writer that is ahead in the queue.
-        if (queue.FirstOrDefault(holder => !holder.Turn.IsCompleted) is not { } first)
+        if (queue.FirstOrDefault(holder => !holder.Granted.IsCompleted) is not { } first)
         {
             yield break;
         }
@@ -207,7 +209,7 @@ internal sealed class LockTable
 
     private static LockState StateOf(LockName name, LinkedList<LockHolder> queue)
     {
-        var holders = queue.Where(holder => holder.Turn.IsCompleted).ToList();
+        var holders = queue.Where(holder => holder.Granted.IsCompleted).ToList();
         var leased = holders.Where(holder => holder.DeadlineMs > 0).ToList();
         return new LockState(
             name,
@@ -228,7 +230,7 @@ internal sealed class LockTable
         first.Value.Grant();
         for (
             var node = first.Next;
-            node is not null && Shares(first.Value) && Shares(node.Value);
+            node is not null && IsShared(first.Value) && IsShared(node.Value);
             node = node.Next
         )
         {
@@ -236,5 +238,5 @@ internal sealed class LockTable
         }
     }
 
-    private static bool Shares(LockHolder holder) => holder.Mode == LockMode.Read;
+    private static bool IsShared(LockHolder holder) => holder.Mode == LockMode.Read;
 }

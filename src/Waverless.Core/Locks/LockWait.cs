@@ -27,7 +27,7 @@ internal sealed record LockWait(
     /// <summary>
     /// Finds a deadlock: a cycle of lock requests that block each other. Returns null if there is none.
     /// </summary>
-    public static List<LockWait>? FindCircle(IEnumerable<LockWait> waits)
+    public static List<LockWait>? FindCycle(IEnumerable<LockWait> waits)
     {
         List<LockWait> left = [.. waits];
         int before;

@@ -27,5 +27,5 @@ internal interface IStoreIdentity
     /// Other nodes use revision numbers to detect duplicate messages, for example. A partition that
     /// replaces a lost one must therefore not reuse its numbers.
     /// </remarks>
-    void BeginRevisionsByTime();
+    void UseTimeBasedRevisions();
 }

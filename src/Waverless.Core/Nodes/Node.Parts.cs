@@ -95,7 +95,7 @@ internal sealed partial class Node
             Records = events.Records,
             Tasks = _tasks,
             Time = _parts.Time,
-            Alarms = _parts.Alarms ?? _parts.Time,
+            AlarmTime = _parts.AlarmTime ?? _parts.Time,
             Logger = _parts.Loggers.CreateLogger("Waverless.Timers"),
         };
 
@@ -113,7 +113,7 @@ internal sealed partial class Node
             _parts.Loggers.CreateLogger<AppDeployer>(),
             app =>
             {
-                _timers.Deployed(app);
+                _timers.OnDeployed(app);
                 CheckMissing();
 
                 // Resume the app's suspended functions, because the new version may have fixed
@@ -123,6 +123,6 @@ internal sealed partial class Node
         )
         {
             Metrics = new DeploymentMetrics(_parts.Meters),
-            Data = _layouts,
+            DataCheck = _layouts,
         };
 }

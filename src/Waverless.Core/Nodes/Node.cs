@@ -56,7 +56,7 @@ internal sealed partial class Node : IAsyncDisposable
             parts.Time,
             parts.Scheduler,
             eventLogger,
-            parts.Pauses ?? parts.Time,
+            parts.DelayClock ?? parts.Time,
             parts.Activity
         );
 
@@ -109,8 +109,8 @@ internal sealed partial class Node : IAsyncDisposable
         );
         var retries = new RetryPolicy(
             settings.AttemptsMax,
-            settings.RetryFirst,
-            settings.RetryLongest,
+            settings.FirstRetryDelay,
+            settings.MaxRetryDelay,
             new Random(parts.Random.Next())
         );
         _blobs = new BlobStore(
@@ -127,7 +127,7 @@ internal sealed partial class Node : IAsyncDisposable
             parts.Scheduler,
             BootId,
             Connection?.Locks,
-            parts.Pauses,
+            parts.DelayClock,
             _stopping.Token
         );
 
@@ -156,7 +156,7 @@ internal sealed partial class Node : IAsyncDisposable
             _stopping.Token
         )
         {
-            Pauses = parts.Pauses ?? parts.Time,
+            DelayClock = parts.DelayClock ?? parts.Time,
             Jobs = jobs,
             Retries = retries,
         };
@@ -164,7 +164,7 @@ internal sealed partial class Node : IAsyncDisposable
         Jobs = new NodeJobs(_commits, jobs, Readiness);
         Workflows = new NodeWorkflows(_commits, jobs, Readiness);
         Detached = new DetachedCalls(_commits, Jobs.Queue, Readiness);
-        Past = new KeyHistory(local);
+        KeyHistory = new KeyHistory(local);
 
         var eventRunner = new EventRunner(
             events,
@@ -202,7 +202,7 @@ internal sealed partial class Node : IAsyncDisposable
                 Deadlines = _deadlines,
                 Locks = Locks,
                 DeadLetters = OwnDeadLetters,
-                PartitionArrived = Arrived,
+                PartitionArrived = OnPartitionArrived,
                 Deployer = Deployer,
                 Triggers = Triggers,
                 Readiness = Readiness,
@@ -265,7 +265,7 @@ internal sealed partial class Node : IAsyncDisposable
     public IDeadLetters OwnDeadLetters { get; }
 
     /// <summary>Earlier values of the keys in this node's partitions.</summary>
-    public KeyHistory Past { get; }
+    public KeyHistory KeyHistory { get; }
 
     /// <summary>The completed invocations of this node. Null if no history is kept.</summary>
     public InvocationHistory? History => Runner.Listeners.History;
@@ -321,12 +321,12 @@ internal sealed partial class Node : IAsyncDisposable
     public async Task StartAsync(Func<Task> deploy, CancellationToken ct)
     {
         await OpenAsync(deploy, ct);
-        BeginEvents();
+        StartEvents();
     }
 
     /// <summary>
     /// Opens the store, calls <paramref name="deploy"/> to deploy the apps, and starts to serve
-    /// calls. Events and timers start with <see cref="BeginEvents"/>.
+    /// calls. Events and timers start with <see cref="StartEvents"/>.
     /// </summary>
     /// <exception cref="StorageException">The store cannot be opened.</exception>
     public async Task OpenAsync(Func<Task> deploy, CancellationToken ct)
@@ -358,7 +358,7 @@ internal sealed partial class Node : IAsyncDisposable
     /// <summary>
     /// Starts to run events and timers. Does nothing if the node has been stopped.
     /// </summary>
-    public void BeginEvents()
+    public void StartEvents()
     {
         if (Volatile.Read(ref _stops) == 0)
         {
@@ -468,10 +468,10 @@ internal sealed partial class Node : IAsyncDisposable
     }
 
     /// <summary>Called when a partition has arrived from another node.</summary>
-    private void Arrived(PartitionId partition)
+    private void OnPartitionArrived(PartitionId partition)
     {
-        _collector.Arrived(partition);
-        _timers.Deployed(partition.App);
+        _collector.OnPartitionArrived(partition);
+        _timers.OnDeployed(partition.App);
         CheckMissing();
     }
 

@@ -30,14 +30,14 @@ internal sealed record NodeParts
     /// The same clock as <see cref="Time"/>, but with more precise timers. Used for timers that are
     /// due at an exact time. Null to use <see cref="Time"/>.
     /// </summary>
-    public TimeProvider? Alarms { get; init; }
+    public TimeProvider? AlarmTime { get; init; }
 
     /// <summary>
     /// Clock for short retry delays, such as the delay after a commit conflict. Null to use
     /// <see cref="Time"/>. Tests that freeze <see cref="Time"/> set this clock so that the delays
     /// still elapse.
     /// </summary>
-    public TimeProvider? Pauses { get; init; }
+    public TimeProvider? DelayClock { get; init; }
 
     /// <summary>Tracks the node's work in progress. Used by tests. Null if the work is not tracked.</summary>
     public NodeActivity? Activity { get; init; }

@@ -28,17 +28,17 @@ internal sealed record NodeSettings
 
     public int AttemptsMax { get; init; } = RetryPolicy.AttemptsMaxDefault;
 
-    public TimeSpan RetryFirst { get; init; } = RetryPolicy.FirstDefault;
+    public TimeSpan FirstRetryDelay { get; init; } = RetryPolicy.DefaultFirstDelay;
 
-    public TimeSpan RetryLongest { get; init; } = RetryPolicy.LongestDefault;
+    public TimeSpan MaxRetryDelay { get; init; } = RetryPolicy.DefaultMaxDelay;
 
     /// <summary>
     /// Time for which idempotency keys are kept, measured by the clock of the store.
     /// </summary>
-    public TimeSpan IdempotencyRetention { get; init; } = IdempotencyLimits.RetentionDefault;
+    public TimeSpan IdempotencyRetention { get; init; } = IdempotencyLimits.DefaultRetention;
 
     /// <summary>Time for which the status of a job is kept after the job has ended.</summary>
-    public TimeSpan JobRetention { get; init; } = JobLimits.RetentionDefault;
+    public TimeSpan JobRetention { get; init; } = JobLimits.DefaultRetention;
 
     /// <summary>
     /// Maximum time that a stopping node waits for cancelled functions before it closes the store.

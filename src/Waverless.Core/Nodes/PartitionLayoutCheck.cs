@@ -42,7 +42,9 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         }
 
         var after = PartitionLayout.Of(next);
-        var before = current is null ? BeforeStart(next.Name, after) : PartitionLayout.Of(current);
+        var before = current is null
+            ? FindStoredLayout(next.Name, after)
+            : PartitionLayout.Of(current);
         if (before is null || before.IsSameAs(after))
         {
             return default;
@@ -57,7 +59,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     {
         if (!_isStarting || !_unchecked.ContainsKey(manifest.Name))
         {
-            Keep(manifest);
+            SaveLayout(manifest);
         }
     }
 
@@ -96,7 +98,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
                 var after = PartitionLayout.Of(next);
                 var partitions = after.PartitionsMovedFrom(before);
                 await CheckAsync(parts.Engine, partitions, next, before, after, ct);
-                Keep(next);
+                SaveLayout(next);
             }
             catch (StorageException failure)
             {
@@ -110,7 +112,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         _unchecked.Clear();
     }
 
-    private void Keep(AppManifest manifest)
+    private void SaveLayout(AppManifest manifest)
     {
         var layout = PartitionLayout.Of(manifest);
         var kept = parts.Layouts.Find(manifest.Name);
@@ -119,7 +121,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         // data may be on another node.
         if (kept is null ? IsInCluster || layout.Count > 1 : !kept.IsSameAs(layout))
         {
-            parts.Layouts.Keep(manifest.Name, layout);
+            parts.Layouts.Save(manifest.Name, layout);
         }
     }
 
@@ -127,7 +129,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     /// Returns the partition layout of the stored data of an undeployed app. Returns null if the
     /// layout is unknown.
     /// </summary>
-    private PartitionLayout? BeforeStart(string app, PartitionLayout after) =>
+    private PartitionLayout? FindStoredLayout(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)
         ?? (
             after.Count == 1 || local.Partitions.Any(one => one.App == app && one.Number > 0)
@@ -231,7 +233,7 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
                     before,
                     after,
                     "The app has data that the new version would not find: the key "
-                        + $"'{KvRefusal.Show(key)}' is in partition {partition}, and the new version "
+                        + $"'{KvRejection.FormatKey(key)}' is in partition {partition}, and the new version "
                         + $"would look for it in partition {other}"
                 );
             }

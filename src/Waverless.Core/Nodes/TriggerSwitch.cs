@@ -17,29 +17,29 @@ internal sealed class TriggerSwitch(
     NodeReadiness ready
 ) : ITriggerSwitch
 {
-    private readonly ITriggerPause? _memory = engine as ITriggerPause;
+    private readonly ITriggerPause? _pauseStore = engine as ITriggerPause;
 
     public bool ArePaused => events.IsPaused;
 
     public async ValueTask PauseAsync(CancellationToken ct = default)
     {
-        await ready.Use().OrCancelledAsync(ct);
-        await TurnAsync(true, ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await SetPausedAsync(true, ct);
     }
 
     public async ValueTask ResumeAsync(CancellationToken ct = default)
     {
-        await ready.Use().OrCancelledAsync(ct);
-        await TurnAsync(false, ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        await SetPausedAsync(false, ct);
     }
 
     /// <summary>Pauses or resumes all triggers. Can also be called while the node starts.</summary>
     /// <exception cref="StorageException">The state could not be stored.</exception>
-    public async ValueTask TurnAsync(bool paused, CancellationToken ct)
+    public async ValueTask SetPausedAsync(bool paused, CancellationToken ct)
     {
-        if (_memory is not null)
+        if (_pauseStore is not null)
         {
-            await _memory.SetTriggersPausedAsync(paused, ct);
+            await _pauseStore.SetTriggersPausedAsync(paused, ct);
         }
 
         if (paused)
@@ -51,7 +51,7 @@ internal sealed class TriggerSwitch(
         events.Resume();
         if (ready.IsReady)
         {
-            // If the node is not ready yet, Node.BeginEvents starts the deadline driver later.
+            // If the node is not ready yet, Node.StartEvents starts the deadline driver later.
             deadlines.Start();
         }
     }
@@ -59,7 +59,7 @@ internal sealed class TriggerSwitch(
     /// <summary>Restores the state from the store. Called before the first event runs.</summary>
     public void Recover()
     {
-        if (_memory is { TriggersPaused: true })
+        if (_pauseStore is { TriggersPaused: true })
         {
             events.Pause();
         }

@@ -34,7 +34,7 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// Whether the app has its own HTTP server, which receives the requests for functions with
     /// <c>call: direct</c>. Without a server, these functions are called like all others.
     /// </summary>
-    internal bool AnswersHttp { get; init; }
+    internal bool ServesHttp { get; init; }
 
     /// <summary>
     /// Whether the app's functions can cause side effects only through <c>IInvocationHost</c>.
@@ -63,5 +63,5 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>
     /// Time after which an unused instance is stopped. Null to use the node's setting.
     /// </summary>
-    internal TimeSpan? IdleMax { get; init; }
+    internal TimeSpan? IdleTimeout { get; init; }
 }

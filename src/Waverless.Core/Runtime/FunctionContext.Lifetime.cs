@@ -30,7 +30,7 @@ public sealed partial class FunctionContext
 
     // Token for store calls. It needs no deadline, because the invocation host limits the duration of
     // these calls. A cancelled function can still read and write, for example to undo its changes.
-    private CancellationToken Waiting
+    private CancellationToken WaitToken
     {
         get
         {
@@ -129,7 +129,7 @@ public sealed partial class FunctionContext
         using var linked = ct.CanBeCanceled
             ? CancellationTokenSource.CreateLinkedTokenSource(ct, CancellationToken)
             : null;
-        await BeginBesideAsync();
+        await BeginConcurrentAsync();
         try
         {
             ValueTask<InvocationResult> calling;

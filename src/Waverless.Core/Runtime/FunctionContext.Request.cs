@@ -11,7 +11,7 @@ namespace Waverless.Runtime;
 public sealed partial class FunctionContext
 {
     private RequestValues? _values;
-    private List<KeyValuePair<string, string>>? _invalid;
+    private List<KeyValuePair<string, string>>? _fieldErrors;
 
     /// <summary>
     /// User that sent the HTTP request. If the function runs on another node, or after the request
@@ -25,10 +25,10 @@ public sealed partial class FunctionContext
     public ClaimsPrincipal? User => Values?.User;
 
     /// <summary>Fields of the input that are not valid, with the reasons.</summary>
-    internal List<KeyValuePair<string, string>> Invalid => _invalid ??= [];
+    internal List<KeyValuePair<string, string>> FieldErrors => _fieldErrors ??= [];
 
     /// <summary>Whether a part of the input is not valid.</summary>
-    internal bool IsInvalid => _invalid is { Count: > 0 };
+    internal bool IsInvalid => _fieldErrors is { Count: > 0 };
 
     /// <summary>Executes ASP.NET Core <c>IResult</c> values that the function returns.</summary>
     internal HostResults HostResults => _environment.Results;
@@ -44,7 +44,7 @@ public sealed partial class FunctionContext
     internal (string App, KvKey Key) DemandRead(KvKey key)
     {
         var function = _call.App?.Functions.GetValueOrDefault(Address.Function);
-        var own = _call.Event is { } cause && cause.Kind.IsOfKey() ? cause.Key : default;
+        var own = _call.Event is { } cause && cause.Kind.IsKeyChange() ? cause.Key : default;
         if (
             function?.Capabilities.Check(key.Span, KeyOperations.Get, own.Span) is
             { Allowed: false } check

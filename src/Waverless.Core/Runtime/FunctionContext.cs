@@ -66,7 +66,7 @@ public sealed partial class FunctionContext
     /// Key that was written or deleted. Null if the invocation was not started by a key event.
     /// </summary>
     public KvKey? Key =>
-        !_call.Trigger.IsOfKey() ? default(KvKey?)
+        !_call.Trigger.IsKeyTrigger() ? default(KvKey?)
         : _call.Event is { } cause ? new KvKey(cause.Key)
         : new KvKey(_call.Payload.Bytes.ToArray());
 
@@ -140,10 +140,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into)
     {
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
-            return await _host.GetAsync(key, into, Waiting);
+            return await _host.GetAsync(key, into, WaitToken);
         }
         finally
         {
@@ -162,10 +162,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvPage> ScanAsync(KvRange range)
     {
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
-            return await _host.ScanAsync(range, Waiting);
+            return await _host.ScanAsync(range, WaitToken);
         }
         finally
         {
@@ -186,10 +186,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key)
     {
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
-            return await _host.OpenBlobReadAsync(key, Waiting);
+            return await _host.OpenBlobReadAsync(key, WaitToken);
         }
         finally
         {
@@ -208,10 +208,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key)
     {
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
-            return await _host.OpenBlobWriteAsync(key, Waiting);
+            return await _host.OpenBlobWriteAsync(key, WaitToken);
         }
         finally
         {
@@ -238,10 +238,10 @@ public sealed partial class FunctionContext
     public async ValueTask<CommitResult> CommitAsync(KvBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
-            return await _host.CommitAsync(batch, Waiting);
+            return await _host.CommitAsync(batch, WaitToken);
         }
         finally
         {
@@ -259,7 +259,7 @@ public sealed partial class FunctionContext
     {
         if (!_gate.TryEnter(Address))
         {
-            return CommitInTurnAsync(_gate.EnterAsync(Address), new KvBatch().Set(key, value));
+            return CommitQueuedAsync(_gate.EnterAsync(Address), new KvBatch().Set(key, value));
         }
 
         var batch = _batch ??= new KvBatch();
@@ -288,7 +288,7 @@ public sealed partial class FunctionContext
     {
         if (!_gate.TryEnter(Address))
         {
-            return CommitInTurnAsync(_gate.EnterAsync(Address), new KvBatch().Delete(key));
+            return CommitQueuedAsync(_gate.EnterAsync(Address), new KvBatch().Delete(key));
         }
 
         var batch = _batch ??= new KvBatch();
@@ -349,7 +349,7 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<FunctionLock> LockAsync(KvKey key, LockMode mode = LockMode.Write)
     {
-        await BeginBesideAsync();
+        await BeginConcurrentAsync();
         try
         {
             ValueTask<LockGrant> locking;
@@ -422,16 +422,16 @@ public sealed partial class FunctionContext
         }
     }
 
-    private ValueTask TakeTurnAsync() =>
+    private ValueTask EnterGateAsync() =>
         _gate.TryEnter(Address) ? default : new ValueTask(_gate.EnterAsync(Address));
 
     /// <summary>
     /// Waits for earlier reads and writes. Then registers an operation that can run concurrently with
     /// later operations.
     /// </summary>
-    private async ValueTask BeginBesideAsync()
+    private async ValueTask BeginConcurrentAsync()
     {
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
             _gate.Begin(Address);
@@ -443,7 +443,7 @@ public sealed partial class FunctionContext
         }
     }
 
-    private async ValueTask CommitInTurnAsync(Task turn, KvBatch batch)
+    private async ValueTask CommitQueuedAsync(Task turn, KvBatch batch)
     {
         await turn;
         await CommitOneAsync(batch);
@@ -453,7 +453,7 @@ public sealed partial class FunctionContext
     {
         try
         {
-            var result = await _host.CommitAsync(batch, Waiting);
+            var result = await _host.CommitAsync(batch, WaitToken);
             if (!result.IsCommitted)
             {
                 throw new InvocationRefusedException(

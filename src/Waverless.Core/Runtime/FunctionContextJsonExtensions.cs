@@ -16,7 +16,7 @@ namespace Waverless.Runtime;
 /// </summary>
 public static class FunctionContextJsonExtensions
 {
-    private const string Reflects = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
+    private const string ReflectionWarning = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
 
     /// <summary>
     /// Reads the value of a key as JSON. Returns the default value of the type if the key does not
@@ -42,8 +42,8 @@ public static class FunctionContextJsonExtensions
             : default;
 
     /// <inheritdoc cref="GetJsonAsync{T}(FunctionContext, KvKey, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionWarning)]
+    [RequiresDynamicCode(ReflectionWarning)]
     public static ValueTask<T?> GetJsonAsync<T>(this FunctionContext context, KvKey key) =>
         context.GetJsonAsync(key, WebJson.TypeOf<T>());
 
@@ -68,8 +68,8 @@ public static class FunctionContextJsonExtensions
     }
 
     /// <inheritdoc cref="SetJsonAsync{T}(FunctionContext, KvKey, T, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionWarning)]
+    [RequiresDynamicCode(ReflectionWarning)]
     public static ValueTask SetJsonAsync<T>(this FunctionContext context, KvKey key, T value) =>
         context.SetJsonAsync(key, value, WebJson.TypeOf<T>());
 
@@ -94,8 +94,8 @@ public static class FunctionContextJsonExtensions
     ) => context.SetAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, type), lifetime);
 
     /// <inheritdoc cref="SetJsonAsync{T}(FunctionContext, KvKey, T, JsonTypeInfo{T}, TimeSpan)"/>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionWarning)]
+    [RequiresDynamicCode(ReflectionWarning)]
     public static ValueTask SetJsonAsync<T>(
         this FunctionContext context,
         KvKey key,
@@ -130,7 +130,7 @@ public static class FunctionContextJsonExtensions
         ArgumentNullException.ThrowIfNull(context);
         var body = JsonSerializer.SerializeToUtf8Bytes(input, inputType);
         var result = await context.CallAsync(function, Payload.From(body, WebJson.MediaType));
-        return CallAnswer.Read(context.Address, function, result, outputType);
+        return CallResponse.Read(context.Address, function, result, outputType);
     }
 
     /// <summary>Calls another function with JSON as input and output.</summary>
@@ -153,8 +153,8 @@ public static class FunctionContextJsonExtensions
     /// <exception cref="FormatException">
     /// <paramref name="function"/> does not have the form <c>app/function</c>.
     /// </exception>
-    [RequiresUnreferencedCode(Reflects)]
-    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(ReflectionWarning)]
+    [RequiresDynamicCode(ReflectionWarning)]
     public static async ValueTask<TOut?> CallAsync<TOut>(
         this FunctionContext context,
         string function,
@@ -169,6 +169,6 @@ public static class FunctionContextJsonExtensions
             JsonSerializerOptions.Web
         );
         var result = await context.CallAsync(address, Payload.From(body, WebJson.MediaType));
-        return CallAnswer.Read(context.Address, address, result, WebJson.TypeOf<TOut>());
+        return CallResponse.Read(context.Address, address, result, WebJson.TypeOf<TOut>());
     }
 }

@@ -95,8 +95,8 @@ public static class FunctionContextMessageExtensions
 
     /// <inheritdoc
     /// cref="EnqueueJsonAsync{T}(FunctionContext, string, T, JsonTypeInfo{T}, MessageOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask EnqueueJsonAsync<T>(
         this FunctionContext context,
         string function,
@@ -105,8 +105,8 @@ public static class FunctionContextMessageExtensions
 
     /// <inheritdoc
     /// cref="EnqueueJsonAsync{T}(FunctionContext, string, T, JsonTypeInfo{T}, MessageOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask EnqueueJsonAsync<T>(
         this FunctionContext context,
         string function,

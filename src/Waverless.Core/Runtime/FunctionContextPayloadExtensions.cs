@@ -92,7 +92,7 @@ public static class FunctionContextPayloadExtensions
         var payload = await context.ReadJsonAsync(type);
         return
             payload is null && default(T) is null && Nullable.GetUnderlyingType(typeof(T)) is null
-            ? throw PayloadJson.Bad(context, typeof(T), "it is null.")
+            ? throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.")
             : payload!;
     }
 

@@ -37,13 +37,13 @@ public sealed class FunctionEvent
     /// <summary>
     /// Key that was written or deleted, or that expired. Null if this is not a key event.
     /// </summary>
-    public KvKey? Key => Kind.IsOfKey() ? new KvKey(_record.Key) : default(KvKey?);
+    public KvKey? Key => Kind.IsKeyChange() ? new KvKey(_record.Key) : default(KvKey?);
 
     /// <summary>
     /// Revision number of the commit that changed the key. 0 if this is not a key event.
     /// </summary>
     public ulong Revision =>
-        !Kind.IsOfKey() ? 0
+        !Kind.IsKeyChange() ? 0
         : _record.KeyRevision != 0 ? _record.KeyRevision
         : Id.Revision;
 
@@ -59,7 +59,7 @@ public sealed class FunctionEvent
 
     /// <summary>Payload of a message or timer. Empty for key events.</summary>
     public ReadOnlyMemory<byte> Payload =>
-        Kind.IsOfKey() ? default : RequestInput.PayloadOf(_record);
+        Kind.IsKeyChange() ? default : RequestInput.PayloadOf(_record);
 
     /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
     public string? Failure => _window?.FailureOf(this);

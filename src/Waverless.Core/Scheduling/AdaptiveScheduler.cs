@@ -40,8 +40,8 @@ internal sealed class AdaptiveScheduler(
         var estimate = new PlacementEstimate(request, settings, layout, nodes.Length);
         var home = request.Leader is { } leader && !estimate.IsStateless ? leader : request.Caller;
         var best = estimate.IsStateless
-            ? InOrder(estimate, cluster, layout, nowMs, cluster.IndexOf(home))
-            : NearHome(estimate, nodes, nowMs, cluster.IndexOf(home));
+            ? SelectByOrder(estimate, cluster, layout, nowMs, cluster.IndexOf(home))
+            : SelectNearHome(estimate, nodes, nowMs, cluster.IndexOf(home));
         ref readonly var chosen = ref nodes[best];
         Buckets(estimate, chosen)
             .Add(chosen.Id, nowMs, estimate.DrainOf(chosen), estimate.RunMsOn(best));
@@ -54,7 +54,7 @@ internal sealed class AdaptiveScheduler(
     /// for nodes that the app prefers less. Checks the caller's node first, then the others in order
     /// of preference, until no remaining node can cost less.
     /// </summary>
-    private int InOrder(
+    private int SelectByOrder(
         in PlacementEstimate estimate,
         ClusterSnapshot cluster,
         ClusterLayout layout,
@@ -68,14 +68,14 @@ internal sealed class AdaptiveScheduler(
         var least = double.PositiveInfinity;
         if (caller >= 0)
         {
-            var place = estimate.OrderMs * order.DrawOf(nodes[caller]);
+            var place = estimate.OrderMs * order.ScoreOf(nodes[caller]);
             least = place + Cost(estimate, nodes[caller], caller, nowMs, least);
         }
 
-        var floor = estimate.LeastRunMs;
+        var floor = estimate.FastestRunMs;
         for (var i = 0; i < order.Nodes.Length; i++)
         {
-            var place = estimate.OrderMs * order.Draws[i];
+            var place = estimate.OrderMs * order.Scores[i];
             if (floor + place >= least && best >= 0)
             {
                 break;
@@ -96,7 +96,7 @@ internal sealed class AdaptiveScheduler(
     /// Selects the node with the lowest cost. The candidates are the node that owns the invocation's
     /// home partition and a subset of the other nodes.
     /// </summary>
-    private int NearHome(
+    private int SelectNearHome(
         in PlacementEstimate estimate,
         ReadOnlySpan<NodeView> nodes,
         double nowMs,
@@ -122,7 +122,7 @@ internal sealed class AdaptiveScheduler(
 
             // Decides at random between nodes with equal cost, so that not all invocations go to
             // the first one.
-            cost += estimate.OrderMs * Chance(key, nodes[index].Id);
+            cost += estimate.OrderMs * Jitter(key, nodes[index].Id);
             if (cost < least || best < 0)
             {
                 (least, best) = (cost, index);
@@ -144,7 +144,7 @@ internal sealed class AdaptiveScheduler(
         double bound
     )
     {
-        var cost = estimate.Unavoidable(node, index);
+        var cost = estimate.BaseCostMs(node, index);
         if (cost >= bound)
         {
             return cost;
@@ -163,7 +163,7 @@ internal sealed class AdaptiveScheduler(
         return isWarm ? cost : cost + estimate.ColdMs;
     }
 
-    private static double Chance(ulong key, NodeId node) =>
+    private static double Jitter(ulong key, NodeId node) =>
         (FrozenHash.Mix(key ^ node.Value) >> 11) * (1.0 / (1UL << 53));
 
     private SentWork Buckets(in PlacementEstimate estimate, in NodeView node) =>

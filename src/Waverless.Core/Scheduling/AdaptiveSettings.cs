@@ -21,14 +21,14 @@ internal sealed record AdaptiveSettings
     public float BytesPerMs { get; init; } = 1_000_000;
 
     /// <summary>Assumed run time in milliseconds of a function that has not run yet.</summary>
-    public float RunMsUnknown { get; init; } = 2;
+    public float DefaultRunMs { get; init; } = 2;
 
     /// <summary>
     /// Assumed cold start time in milliseconds of an app whose cold start has not been measured yet.
     /// The value is higher than most real cold start times, so that a new cluster does not start all
     /// apps on all nodes at once.
     /// </summary>
-    public float ColdStartMsUnknown { get; init; } = 50;
+    public float DefaultColdStartMs { get; init; } = 50;
 
     /// <summary>
     /// Share of a node's capacity, from 0 to 1, that is assumed to be used for calls. The share is

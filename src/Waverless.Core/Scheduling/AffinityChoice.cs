@@ -11,5 +11,5 @@ internal readonly record struct AffinityChoice(ClusterSnapshot? Cluster, string?
     /// <summary>Whether any node matches the function's affinity.</summary>
     [MemberNotNullWhen(true, nameof(Cluster))]
     [MemberNotNullWhen(false, nameof(Reason))]
-    public bool IsAny => Cluster is not null;
+    public bool HasNodes => Cluster is not null;
 }

@@ -11,15 +11,15 @@ namespace Waverless.Scheduling;
 /// </summary>
 internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity affinity)
 {
-    private Answer? _last;
+    private CachedChoice? _last;
 
     /// <summary>Returns the nodes of the cluster that the function may run on.</summary>
     public AffinityChoice Apply(ClusterSnapshot cluster)
     {
         var last = Volatile.Read(ref _last);
-        if (last is null || !ReferenceEquals(last.Of, cluster))
+        if (last is null || !ReferenceEquals(last.Cluster, cluster))
         {
-            last = new Answer(cluster, Filter(cluster));
+            last = new CachedChoice(cluster, Filter(cluster));
             Volatile.Write(ref _last, last);
         }
 
@@ -27,12 +27,16 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
     }
 
     /// <summary>Whether the function may run on every worker.</summary>
-    public bool IsOpen =>
+    public bool IsUnrestricted =>
         affinity.Tags.IsEmpty && affinity.NodesMax is null && affinity.NodeIds.IsEmpty;
 
     private AffinityChoice Filter(ClusterSnapshot cluster)
     {
-        if (IsOpen && cluster.Nodes is [_, ..] && cluster.Nodes.All(node => !node.IsSuspected))
+        if (
+            IsUnrestricted
+            && cluster.Nodes is [_, ..]
+            && cluster.Nodes.All(node => !node.IsSuspected)
+        )
         {
             return new AffinityChoice(cluster, null);
         }
@@ -40,7 +44,7 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
         var allowed = cluster.Nodes.Where(IsAllowed).ToImmutableArray();
         if (affinity.NodesMax is { } most && most < allowed.Length)
         {
-            allowed = Chosen(allowed, most);
+            allowed = SelectSubset(allowed, most);
         }
 
         // Exclude suspected nodes only if other nodes remain. A suspected node may just be slow, and
@@ -59,13 +63,13 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
     /// <summary>
     /// Selects a stable subset of the nodes. If a selected node leaves, only that node is replaced.
     /// </summary>
-    private ImmutableArray<NodeView> Chosen(ImmutableArray<NodeView> allowed, int most)
+    private ImmutableArray<NodeView> SelectSubset(ImmutableArray<NodeView> allowed, int most)
     {
         var key = FrozenHash.Of(function.App, function.Function);
         return
         [
             .. allowed
-                .OrderBy(node => Straw2.Draw(key, node.Id.Value, node.Weight))
+                .OrderBy(node => Straw2.Score(key, node.Id.Value, node.Weight))
                 .ThenBy(node => node.Id.Value)
                 .Take(most)
                 .OrderBy(node => node.Id.Value),
@@ -94,5 +98,5 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             + $"none of the {cluster.Nodes.Length} available workers matches.";
     }
 
-    private sealed record Answer(ClusterSnapshot Of, AffinityChoice Choice);
+    private sealed record CachedChoice(ClusterSnapshot Cluster, AffinityChoice Choice);
 }

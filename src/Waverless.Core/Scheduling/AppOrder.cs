@@ -9,7 +9,7 @@ namespace Waverless.Scheduling;
 internal sealed class AppOrder
 {
     private readonly int[] _nodes;
-    private readonly float[] _draws;
+    private readonly float[] _scores;
 
     public AppOrder(ulong app, ClusterSnapshot cluster, ClusterLayout layout)
     {
@@ -18,7 +18,7 @@ internal sealed class AppOrder
         var count = Math.Min(nodes.Length, AdaptiveSettings.NodesMax);
         var first = nodes.Length > count ? (int)(app % (ulong)nodes.Length) : 0;
         _nodes = new int[count];
-        _draws = new float[count];
+        _scores = new float[count];
         var weights = 0.0;
         for (var i = 0; i < count; i++)
         {
@@ -29,10 +29,10 @@ internal sealed class AppOrder
         Scale = weights / count / FixedLog.One;
         for (var i = 0; i < count; i++)
         {
-            _draws[i] = DrawOf(nodes[_nodes[i]]);
+            _scores[i] = ScoreOf(nodes[_nodes[i]]);
         }
 
-        Array.Sort(_draws, _nodes);
+        Array.Sort(_scores, _nodes);
     }
 
     public ulong App { get; }
@@ -46,7 +46,7 @@ internal sealed class AppOrder
     /// The app's <see cref="Straw2"/> score for each node, scaled to a mean of about 1. Nodes with
     /// lower scores are preferred.
     /// </summary>
-    public ReadOnlySpan<float> Draws => _draws;
+    public ReadOnlySpan<float> Scores => _scores;
 
     private double Scale { get; }
 
@@ -54,6 +54,6 @@ internal sealed class AppOrder
     /// Returns the app's scaled <see cref="Straw2"/> score for a node. Also works for nodes that are
     /// not in <see cref="Nodes"/>.
     /// </summary>
-    public float DrawOf(in NodeView node) =>
-        (float)(Straw2.Draw(App, node.Id.Value, node.Weight) * Scale);
+    public float ScoreOf(in NodeView node) =>
+        (float)(Straw2.Score(App, node.Id.Value, node.Weight) * Scale);
 }

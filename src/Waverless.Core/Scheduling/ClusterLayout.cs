@@ -9,8 +9,8 @@ namespace Waverless.Scheduling;
 /// </summary>
 internal sealed class ClusterLayout
 {
-    private const float FactorLeast = 0.1f;
-    private const float FactorMost = 10;
+    private const float FactorMin = 0.1f;
+    private const float FactorMax = 10;
 
     private readonly float[] _runFactors;
     private readonly ulong[] _mixes;
@@ -33,7 +33,7 @@ internal sealed class ClusterLayout
             ref readonly var node = ref nodes[i];
             _mixes[i] = FrozenHash.Mix(~(ulong)node.Id.Value);
             _runFactors[i] = FactorOf(node, mean);
-            LeastFactor = i == 0 ? _runFactors[i] : Math.Min(LeastFactor, _runFactors[i]);
+            LowestFactor = i == 0 ? _runFactors[i] : Math.Min(LowestFactor, _runFactors[i]);
             Fingerprint = FrozenHash.Mix(Fingerprint ^ _mixes[i]);
             Fingerprint ^= BitConverter.DoubleToUInt64Bits(node.Weight);
         }
@@ -47,7 +47,7 @@ internal sealed class ClusterLayout
     /// <summary>
     /// The lowest <see cref="RunFactor"/> in the cluster, which is that of the fastest node.
     /// </summary>
-    public float LeastFactor { get; } = 1;
+    public float LowestFactor { get; } = 1;
 
     /// <summary>
     /// Returns a node's expected invocation run time, relative to the cluster's average. The result
@@ -65,7 +65,7 @@ internal sealed class ClusterLayout
     {
         var own = node.Weight / Math.Max(1, node.Slots);
         return own > 0 && double.IsFinite(own) && double.IsFinite(mean)
-            ? Math.Clamp((float)(mean / own), FactorLeast, FactorMost)
+            ? Math.Clamp((float)(mean / own), FactorMin, FactorMax)
             : 1;
     }
 }

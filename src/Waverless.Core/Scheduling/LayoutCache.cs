@@ -17,7 +17,7 @@ internal sealed class LayoutCache
     {
         ref var place = ref _entries[(uint)RuntimeHelpers.GetHashCode(cluster) % EntriesMax];
         var entry = Volatile.Read(ref place);
-        if (entry is null || !ReferenceEquals(entry.Of, cluster))
+        if (entry is null || !ReferenceEquals(entry.Cluster, cluster))
         {
             entry = new Entry(cluster, new ClusterLayout(cluster));
             Volatile.Write(ref place, entry);
@@ -26,5 +26,5 @@ internal sealed class LayoutCache
         return entry.Layout;
     }
 
-    private sealed record Entry(ClusterSnapshot Of, ClusterLayout Layout);
+    private sealed record Entry(ClusterSnapshot Cluster, ClusterLayout Layout);
 }

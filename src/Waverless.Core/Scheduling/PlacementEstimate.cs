@@ -10,7 +10,7 @@ internal readonly ref struct PlacementEstimate
     private readonly NodeId _caller;
     private readonly float _ownShare;
     private readonly float _share;
-    private readonly float _awayMs;
+    private readonly float _remoteDataMs;
     private readonly float _payloadMs;
     private readonly float _runMs;
     private readonly float _callerWaitMs;
@@ -24,13 +24,13 @@ internal readonly ref struct PlacementEstimate
     {
         var character = request.Character;
         var coldMs =
-            character.ColdStartMs > 0 ? character.ColdStartMs : settings.ColdStartMsUnknown;
+            character.ColdStartMs > 0 ? character.ColdStartMs : settings.DefaultColdStartMs;
         _layout = layout;
         App = WarmApps.HashOf(request.Function.App);
         IsStateless = character.IsStateless;
         OrderMs = IsStateless ? settings.OrderFactor * coldMs : settings.TieMs;
         ColdMs = IsStateless ? settings.ColdFactor * coldMs : coldMs;
-        _runMs = character.RunMs > 0 ? character.RunMs : settings.RunMsUnknown;
+        _runMs = character.RunMs > 0 ? character.RunMs : settings.DefaultRunMs;
         _caller = request.Caller;
         _home = IsStateless ? default : request.Leader ?? request.Caller;
         var isSpill = _home == _caller;
@@ -38,7 +38,7 @@ internal readonly ref struct PlacementEstimate
         _ownShare = isSpill ? settings.HomeUtilization : _share;
         _callerWaitMs = (request.CallerWaitMs ?? 0) * (isSpill ? settings.OwnWaitFactor : 1);
         _payloadMs = settings.RoundTripMs + (request.PayloadBytes / settings.BytesPerMs);
-        _awayMs =
+        _remoteDataMs =
             (character.KvCalls * settings.RoundTripMs) + (character.KvBytes / settings.BytesPerMs);
     }
 
@@ -57,7 +57,7 @@ internal readonly ref struct PlacementEstimate
     public float ColdMs { get; }
 
     /// <summary>Run time in milliseconds on the fastest node.</summary>
-    public float LeastRunMs => _runMs * _layout.LeastFactor;
+    public float FastestRunMs => _runMs * _layout.LowestFactor;
 
     /// <summary>
     /// Returns whether a node is both the scheduler and the owner of the invocation's partition. Such
@@ -77,11 +77,11 @@ internal readonly ref struct PlacementEstimate
     /// <summary>
     /// Returns the run time and transfer time in milliseconds, without waiting and cold start.
     /// </summary>
-    public float Unavoidable(in NodeView node, int index)
+    public float BaseCostMs(in NodeView node, int index)
     {
         var ms = RunMsOn(index);
         ms += node.Id == _caller ? 0 : _payloadMs;
-        return ms + (IsStateless || node.Id == _home ? 0 : _awayMs);
+        return ms + (IsStateless || node.Id == _home ? 0 : _remoteDataMs);
     }
 
     /// <summary>Returns the expected waiting time on a node in milliseconds.</summary>

@@ -27,7 +27,7 @@ internal sealed class SentWork
     /// The milliseconds of work that the node completes per millisecond.
     /// </param>
     public float Read(NodeId node, double nowMs, float drained) =>
-        Left(Volatile.Read(ref _buckets[node.Value % NodesMax]), Ticks(nowMs), drained);
+        Remaining(Volatile.Read(ref _buckets[node.Value % NodesMax]), Ticks(nowMs), drained);
 
     /// <summary>Adds work that is sent to a node.</summary>
     public void Add(NodeId node, double nowMs, float drained, float ms)
@@ -37,7 +37,7 @@ internal sealed class SentWork
         while (true)
         {
             var before = Volatile.Read(ref place);
-            var work = Left(before, now, drained) + ms;
+            var work = Remaining(before, now, drained) + ms;
             var after = ((ulong)now << 32) | BitConverter.SingleToUInt32Bits(work);
             if (Interlocked.CompareExchange(ref place, after, before) == before)
             {
@@ -48,7 +48,7 @@ internal sealed class SentWork
 
     private static uint Ticks(double ms) => (uint)(ulong)(ms * TicksPerMs);
 
-    private static float Left(ulong bucket, uint now, float drained)
+    private static float Remaining(ulong bucket, uint now, float drained)
     {
         // Another thread may have stored a slightly later timestamp. Use a signed difference, because
         // an unsigned one would wrap around to a very long time and reduce the remaining work to 0.

@@ -61,22 +61,23 @@ internal static class Straw2
     /// the hash of the key and the node, scaled to the range (0, 1]. The node with the lowest score
     /// is selected. The score is infinite if the node cannot be selected.
     /// </summary>
-    public static double Draw(ulong key, uint node, double weight) => Draw(Hash(key, node), weight);
+    public static double Score(ulong key, uint node, double weight) =>
+        Score(Hash(key, node), weight);
 
     /// <summary>
     /// Returns a node's score for a key. <paramref name="hash"/> is the result of <see cref="Hash"/>
     /// for that key and node.
     /// </summary>
-    public static double Draw(ulong hash, double weight) =>
+    public static double Score(ulong hash, double weight) =>
         weight > 0 && double.IsFinite(weight)
             ? FixedLog.NegativeLog(hash) / weight
             : double.PositiveInfinity;
 
     /// <summary>
     /// Returns true if a node's score is certainly greater than <paramref name="shortest"/>. This
-    /// test is ten times faster than <see cref="Draw(ulong, double)"/> and rules out most nodes.
+    /// test is ten times faster than <see cref="Score(ulong, double)"/> and rules out most nodes.
     /// </summary>
-    public static bool IsLonger(ulong hash, double weight, double shortest) =>
+    public static bool IsScoreAbove(ulong hash, double weight, double shortest) =>
         FixedLog.NegativeLogAtLeast(hash) > shortest * weight;
 
     /// <summary>
@@ -103,12 +104,12 @@ internal static class Straw2
             }
 
             var hash = Hash(key, straws[i].Node);
-            if (IsLonger(hash, straws[i].Weight, shortest))
+            if (IsScoreAbove(hash, straws[i].Weight, shortest))
             {
                 continue;
             }
 
-            var length = Draw(hash, straws[i].Weight);
+            var length = Score(hash, straws[i].Weight);
             if (length < shortest || IsTie(length, shortest, straws, i, best))
             {
                 (best, shortest) = (i, length);

@@ -23,12 +23,12 @@ internal sealed class Straw2Scheduler : IScheduler
         for (var i = 0; i < nodes.Length; i++)
         {
             var hash = FrozenHash.Mix(key ^ layout.Mix(i));
-            if (Straw2.IsLonger(hash, nodes[i].Weight, shortest))
+            if (Straw2.IsScoreAbove(hash, nodes[i].Weight, shortest))
             {
                 continue;
             }
 
-            var draw = Straw2.Draw(hash, nodes[i].Weight);
+            var draw = Straw2.Score(hash, nodes[i].Weight);
             if (draw < shortest)
             {
                 (winner, shortest) = (nodes[i].Id, draw);

@@ -32,7 +32,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
     )
     {
         TimerKeys.CheckName(name);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var key = TimerKeys.TimerOf(name, isDeclared: false);
         var into = new ArrayBufferWriter<byte>();
         var read = await commits.Engine.GetAsync(
@@ -53,7 +53,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
     )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var range = KvRange.Prefix(new KvKey(TimerKeys.All.ToArray()), limit);
         if (after is not null)
         {
@@ -107,7 +107,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
     )
     {
         var home = Partition(partition);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var origin = default(CommitOrigin) with { Timers = batch.Timers };
         return await commits.CommitAsync(app, home, batch.Commit, origin, ct);
     }

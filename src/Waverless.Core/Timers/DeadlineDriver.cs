@@ -58,7 +58,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
             }
         }
 
-        Of(p).Heard(earliest);
+        Of(p).OnCommitted(earliest);
     }
 
     /// <summary>Starts to process the deadlines of all partitions in the store.</summary>
@@ -74,14 +74,14 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
                 .ThenBy(partition => partition.Number)
         )
         {
-            Of(partition).Heard(0);
+            Of(partition).OnCommitted(0);
         }
     }
 
     /// <summary>
     /// Starts to process the deadlines of a partition that has arrived from another node.
     /// </summary>
-    public void Open(PartitionId partition) => Of(partition).Heard(0);
+    public void Open(PartitionId partition) => Of(partition).OnCommitted(0);
 
     /// <summary>
     /// Stops processing the deadlines of a partition. The deadlines remain in the store.
@@ -111,7 +111,10 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
     /// retried later.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or has failed.</exception>
-    public async ValueTask<bool> SettleAsync(PartitionId partition, IReadOnlyList<ExpiringKey> due)
+    public async ValueTask<bool> ProcessDueAsync(
+        PartitionId partition,
+        IReadOnlyList<ExpiringKey> due
+    )
     {
         var alarms = due.Where(key => TimerKeys.IsAlarm(key)).ToList();
         var settled = await InBatchesAsync(
@@ -145,7 +148,7 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
         {
             if (first > 0)
             {
-                await _parts.Tasks.DelayAsync(TimerLimits.StormPause);
+                await _parts.Tasks.DelayAsync(TimerLimits.BurstDelay);
             }
 
             var batch = keys.GetRange(first, Math.Min(batchMax, keys.Count - first));

@@ -27,7 +27,7 @@ internal sealed record DeadlineParts
     /// <summary>
     /// Creates the system timers that wake <see cref="DeadlineDriver"/> at deadlines.
     /// </summary>
-    public required TimeProvider Alarms { get; init; }
+    public required TimeProvider AlarmTime { get; init; }
 
     public required ILogger Logger { get; init; }
 

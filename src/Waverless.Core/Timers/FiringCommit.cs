@@ -34,7 +34,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             Commit.RequireAbsent(timer, KeyArea.System);
         }
 
-        TakeOff(alarm);
+        RemoveAlarm(alarm);
     }
 
     /// <summary>Fires a timer for its due occurrences according to its misfire policy.</summary>
@@ -44,21 +44,21 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         {
             // The timer stays suspended, without an alarm, until its function is deployed.
             Log.TimerRests(parts.Logger, partition, TimerKeys.NameOf(key), timer.Function);
-            Rest(key, number, alarm);
+            Suspend(key, number, alarm);
             return;
         }
 
         if (!TimerSchedule.TryCreate(timer.When, out var schedule, out var reason))
         {
             Log.TimerBroken(parts.Logger, partition, TimerKeys.NameOf(key), reason);
-            Rest(key, number, alarm);
+            Suspend(key, number, alarm);
             return;
         }
 
         // The event uses the function's current name, even if the timer refers to a former name.
         _function = function.Address.Function;
         Commit.RequireRevision(key, number, KeyArea.System);
-        TakeOff(alarm);
+        RemoveAlarm(alarm);
         var policy = timer.When.Misfire;
         var lastMax = policy == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
         var untilMs = timer.FiredAhead is { } ahead ? Math.Min(_nowMs, ahead.FromMs - 1) : _nowMs;
@@ -66,7 +66,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         var latest = moments[^1];
         if (
             policy == MisfirePolicy.Skip
-            && _nowMs - latest > TimerLimits.SkipAfter.TotalMilliseconds
+            && _nowMs - latest > TimerLimits.SkipThreshold.TotalMilliseconds
         )
         {
             moments = [];
@@ -94,11 +94,11 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// If the commit fires only one timer, prepares the timer's function, so that the function can
     /// start as soon as the commit is written.
     /// </summary>
-    public void Announce()
+    public void PrepareFunction()
     {
         if (_function is not null && Commit.EventCount == 1)
         {
-            parts.Events.Anticipate(partition, Encoding.UTF8.GetBytes(_function));
+            parts.Events.WakeAhead(partition, Encoding.UTF8.GetBytes(_function));
         }
     }
 
@@ -124,13 +124,13 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         );
     }
 
-    private void Rest(byte[] key, ulong number, in ExpiringKey alarm)
+    private void Suspend(byte[] key, ulong number, in ExpiringKey alarm)
     {
         Commit.RequireRevision(key, number, KeyArea.System);
-        TakeOff(alarm);
-        Commit.Put(TimerKeys.Resting, default, KeyArea.System);
+        RemoveAlarm(alarm);
+        Commit.Put(TimerKeys.Suspended, default, KeyArea.System);
     }
 
-    private void TakeOff(in ExpiringKey alarm) =>
+    private void RemoveAlarm(in ExpiringKey alarm) =>
         Commit.Expire(alarm.Key.Span, alarm.Number, alarm.DeadlineMs, alarm.Area);
 }

@@ -40,7 +40,7 @@ internal sealed class KeyExpiry(DeadlineParts parts)
             Log.ExpiryRefused(parts.Logger, partition, result.Reason);
         }
 
-        Failpoints.Pass(Failpoint.KeysExpired);
+        Failpoints.Hit(Failpoint.KeysExpired);
         return result.IsCommitted;
     }
 }

@@ -12,9 +12,9 @@ internal sealed class PartitionDeadlines : IDisposable
     /// Number of deadlines that a sweep reads in its first page. The page is small because most
     /// sweeps need only one due deadline and the next one.
     /// </summary>
-    private const int FirstPage = 8;
+    private const int FirstPageSize = 8;
 
-    private static readonly TimeSpan FailedPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly PartitionId _id;
@@ -30,16 +30,16 @@ internal sealed class PartitionDeadlines : IDisposable
     // The deadline for which the timer is set.
     private long _armedMs = long.MaxValue;
 
-    // The next sweep starts at the earlier of these two times. _heardMs is the earliest deadline that
+    // The next sweep starts at the earlier of these two times. _committedMs is the earliest deadline that
     // was committed since the last sweep began.
     private long _fromMs;
-    private long _heardMs = long.MaxValue;
+    private long _committedMs = long.MaxValue;
 
     public PartitionDeadlines(PartitionId id, DeadlineDriver driver)
     {
         _id = id;
         _driver = driver;
-        _timer = driver.Parts.Alarms.CreateTimer(
+        _timer = driver.Parts.AlarmTime.CreateTimer(
             static state => ((PartitionDeadlines)state!).Wake(),
             this,
             Timeout.InfiniteTimeSpan,
@@ -51,14 +51,14 @@ internal sealed class PartitionDeadlines : IDisposable
     /// Called when a deadline has been committed. Must not block, because the store waits for this
     /// call.
     /// </summary>
-    public void Heard(long deadlineMs)
+    public void OnCommitted(long deadlineMs)
     {
         bool sweep;
         lock (_lock)
         {
-            _heardMs = Math.Min(_heardMs, deadlineMs);
+            _committedMs = Math.Min(_committedMs, deadlineMs);
             _dueMs = Math.Min(_dueMs, deadlineMs);
-            sweep = !_isSweeping && IsTime();
+            sweep = !_isSweeping && TryBeginSweep();
         }
 
         if (sweep)
@@ -83,7 +83,7 @@ internal sealed class PartitionDeadlines : IDisposable
         lock (_lock)
         {
             _armedMs = long.MaxValue;
-            sweep = !_isSweeping && IsTime();
+            sweep = !_isSweeping && TryBeginSweep();
         }
 
         if (sweep)
@@ -100,7 +100,7 @@ internal sealed class PartitionDeadlines : IDisposable
     /// The delay of the timer is capped, in order to detect clock changes and to support distant
     /// deadlines.
     /// </remarks>
-    private bool IsTime()
+    private bool TryBeginSweep()
     {
         if (_disposed || !_driver.IsRunning || _dueMs == long.MaxValue)
         {
@@ -116,7 +116,7 @@ internal sealed class PartitionDeadlines : IDisposable
         if (_dueMs < _armedMs)
         {
             _armedMs = _dueMs;
-            _timer.Change(WaitUntil(_dueMs), Timeout.InfiniteTimeSpan);
+            _timer.Change(DelayUntil(_dueMs), Timeout.InfiniteTimeSpan);
         }
 
         return false;
@@ -126,10 +126,10 @@ internal sealed class PartitionDeadlines : IDisposable
     /// Returns the time to wait for a deadline. The time is rounded up to whole milliseconds, so that
     /// the timer does not fire before the deadline.
     /// </summary>
-    private TimeSpan WaitUntil(long dueMs)
+    private TimeSpan DelayUntil(long dueMs)
     {
         var nowMs = (_driver.Parts.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
-        var waitMs = Math.Min(dueMs - nowMs, TimerLimits.WaitMax.TotalMilliseconds);
+        var waitMs = Math.Min(dueMs - nowMs, TimerLimits.MaxWaitDuration.TotalMilliseconds);
         return TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(waitMs)));
     }
 
@@ -143,8 +143,8 @@ internal sealed class PartitionDeadlines : IDisposable
             long fromMs;
             lock (_lock)
             {
-                _fromMs = fromMs = Math.Min(_fromMs, _heardMs);
-                _heardMs = _dueMs = long.MaxValue;
+                _fromMs = fromMs = Math.Min(_fromMs, _committedMs);
+                _committedMs = _dueMs = long.MaxValue;
             }
 
             var next = await SweepOnceAsync(fromMs);
@@ -152,7 +152,7 @@ internal sealed class PartitionDeadlines : IDisposable
             {
                 _dueMs = Math.Min(_dueMs, next);
                 _isSweeping = false;
-                more = IsTime();
+                more = TryBeginSweep();
             }
 
             if (more)
@@ -169,7 +169,7 @@ internal sealed class PartitionDeadlines : IDisposable
     {
         try
         {
-            var limit = FirstPage;
+            var limit = FirstPageSize;
             while (_driver.IsRunning && !Volatile.Read(ref _disposed))
             {
                 var nowMs = _driver.Parts.NowMs;
@@ -181,9 +181,9 @@ internal sealed class PartitionDeadlines : IDisposable
                     CancellationToken.None
                 );
                 var due = page.TakeWhile(key => key.DeadlineMs <= nowMs).ToList();
-                if (due.Count > 0 && !await _driver.SettleAsync(_id, due))
+                if (due.Count > 0 && !await _driver.ProcessDueAsync(_id, due))
                 {
-                    return nowMs + (long)TimerLimits.RefusedPause.TotalMilliseconds;
+                    return nowMs + (long)TimerLimits.RejectedDelay.TotalMilliseconds;
                 }
 
                 if (_driver.Parts.NowMs < nowMs)
@@ -207,7 +207,7 @@ internal sealed class PartitionDeadlines : IDisposable
 
                 fromMs = due[^1].DeadlineMs;
                 limit = TimerLimits.PageMax;
-                await _driver.Parts.Tasks.DelayAsync(TimerLimits.StormPause);
+                await _driver.Parts.Tasks.DelayAsync(TimerLimits.BurstDelay);
             }
 
             return long.MaxValue;
@@ -219,7 +219,7 @@ internal sealed class PartitionDeadlines : IDisposable
                 Log.SweepFailed(_driver.Parts.Logger, failure, _id);
             }
 
-            return _driver.Parts.NowMs + (long)FailedPause.TotalMilliseconds;
+            return _driver.Parts.NowMs + (long)RetryDelay.TotalMilliseconds;
         }
     }
 

@@ -10,7 +10,7 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
     /// Returns a rejected commit result if the timer's function is not deployed. Otherwise, returns
     /// null.
     /// </summary>
-    public CommitResult? Refusal(CatalogSnapshot catalog, string app) =>
+    public CommitResult? Validate(CatalogSnapshot catalog, string app) =>
         Timer is { } timer && !catalog.TryFind(app, timer.Function, out _)
             ? CommitResult.Rejected(
                 CommitRejection.UnknownFunction,

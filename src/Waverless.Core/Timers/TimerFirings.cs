@@ -57,9 +57,9 @@ internal sealed class TimerFirings(DeadlineParts parts)
                 await AddAsync(firing, partition, alarms[end++]);
             }
 
-            Failpoints.Pass(Failpoint.TimersRead);
+            Failpoints.Hit(Failpoint.TimersRead);
             firing.Commit.Stamp(default, alarms.Max(alarm => alarm.DeadlineMs), 0);
-            firing.Announce();
+            firing.PrepareFunction();
             var result = await parts.Commits.CommitAsync(
                 partition.App,
                 partition,
@@ -67,7 +67,7 @@ internal sealed class TimerFirings(DeadlineParts parts)
                 default,
                 CancellationToken.None
             );
-            Failpoints.Pass(Failpoint.TimersFired);
+            Failpoints.Hit(Failpoint.TimersFired);
             if (result.Status != CommitStatus.ConditionFailed)
             {
                 if (!result.IsCommitted)

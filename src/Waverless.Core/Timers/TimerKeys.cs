@@ -20,7 +20,7 @@ internal static class TimerKeys
     /// Key that exists if the partition has timers that are suspended until their function is
     /// deployed.
     /// </summary>
-    public static readonly byte[] Resting = "timers-resting"u8.ToArray();
+    public static readonly byte[] Suspended = "timers-resting"u8.ToArray();
 
     private static readonly byte[] Timer = "timer"u8.ToArray();
     private static readonly byte[] Alarm = "alarm"u8.ToArray();

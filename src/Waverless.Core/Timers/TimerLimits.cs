@@ -33,19 +33,19 @@ internal static class TimerLimits
     /// Maximum time that an occurrence may be overdue before a timer with <c>misfire: skip</c> skips
     /// it.
     /// </summary>
-    public static readonly TimeSpan SkipAfter = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan SkipThreshold = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Maximum wait before the clock is checked again, so that changes of the clock are detected.
     /// </summary>
-    public static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxWaitDuration = TimeSpan.FromMinutes(1);
 
     /// <summary>Delay after a rejected commit.</summary>
-    public static readonly TimeSpan RefusedPause = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan RejectedDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Delay between two commits when many deadlines are due at once. The delay leaves time for
     /// other commits.
     /// </summary>
-    public static readonly TimeSpan StormPause = TimeSpan.FromMilliseconds(1);
+    public static readonly TimeSpan BurstDelay = TimeSpan.FromMilliseconds(1);
 }

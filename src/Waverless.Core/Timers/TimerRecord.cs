@@ -20,7 +20,7 @@ internal sealed record TimerRecord
     private const byte VersionWithFiredAhead = 2;
     private const int FiredAheadBytes = 2 * sizeof(long);
     private const int FixedBytes = 20;
-    private const int NextAt = 4;
+    private const int NextOffset = 4;
 
     public required string Function { get; init; }
 
@@ -69,19 +69,19 @@ internal sealed record TimerRecord
         var zone = Encoding.UTF8.GetBytes(When.Zone);
         var encoded = new byte[
             FixedBytes
-                + Prefixed(function.Length)
-                + Prefixed(cron.Length)
-                + Prefixed(zone.Length)
-                + Prefixed(Payload.Length)
+                + PrefixedLength(function.Length)
+                + PrefixedLength(cron.Length)
+                + PrefixedLength(zone.Length)
+                + PrefixedLength(Payload.Length)
                 + (FiredAhead is null ? 0 : FiredAheadBytes)
         ];
         encoded[0] = FiredAhead is null ? Version : VersionWithFiredAhead;
         encoded[1] = (byte)KindOf(When);
         encoded[2] = (byte)When.Misfire;
         encoded[3] = When.MayOverlap ? (byte)1 : (byte)0;
-        BinaryPrimitives.WriteInt64LittleEndian(encoded.AsSpan(NextAt), NextMs);
+        BinaryPrimitives.WriteInt64LittleEndian(encoded.AsSpan(NextOffset), NextMs);
         BinaryPrimitives.WriteInt64LittleEndian(
-            encoded.AsSpan(NextAt + sizeof(long)),
+            encoded.AsSpan(NextOffset + sizeof(long)),
             (long?)When.Interval?.TotalMilliseconds ?? When.At?.ToUnixTimeMilliseconds() ?? 0
         );
         var rest = encoded.AsSpan(FixedBytes);
@@ -124,7 +124,7 @@ internal sealed record TimerRecord
             return null;
         }
 
-        var ms = BinaryPrimitives.ReadInt64LittleEndian(encoded[(NextAt + sizeof(long))..]);
+        var ms = BinaryPrimitives.ReadInt64LittleEndian(encoded[(NextOffset + sizeof(long))..]);
         var timer = new FunctionTimer
         {
             Cron = encoded[1] == (byte)Kind.Cron ? Encoding.UTF8.GetString(cron) : null,
@@ -132,13 +132,13 @@ internal sealed record TimerRecord
             Misfire = (MisfirePolicy)encoded[2],
             MayOverlap = encoded[3] == 1,
         };
-        return TryTime(ref timer, encoded[1], ms)
+        return TrySetTime(ref timer, encoded[1], ms)
             ? new TimerRecord
             {
                 Function = Encoding.UTF8.GetString(function),
                 When = timer,
                 Payload = payload.IsEmpty ? default : payload.ToArray(),
-                NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextAt..]),
+                NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
                 FiredAhead = rest.IsEmpty
                     ? null
                     : new FiredAhead(
@@ -149,7 +149,7 @@ internal sealed record TimerRecord
             : null;
     }
 
-    private static bool TryTime(ref FunctionTimer timer, byte kind, long ms)
+    private static bool TrySetTime(ref FunctionTimer timer, byte kind, long ms)
     {
         const long IntervalMsMax = 366 * 86_400_000L;
         const long MomentMsMax = 253_402_300_799_999;
@@ -173,7 +173,7 @@ internal sealed record TimerRecord
         : timer.Interval is not null ? Kind.Interval
         : Kind.Once;
 
-    private static int Prefixed(int bytes) => Leb128.Length((ulong)bytes) + bytes;
+    private static int PrefixedLength(int bytes) => Leb128.Length((ulong)bytes) + bytes;
 
     private static void Append(ref Span<byte> to, ReadOnlySpan<byte> bytes)
     {

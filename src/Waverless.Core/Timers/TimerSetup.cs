@@ -12,9 +12,9 @@ namespace Waverless.Timers;
 /// </summary>
 internal sealed class TimerSetup(DeadlineParts parts)
 {
-    private static readonly TimeSpan FailedPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
     private volatile bool _started;
 
     /// <summary>
@@ -26,7 +26,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
         _started = true;
         foreach (var app in parts.Catalog.Current.Apps.Keys.Order(StringComparer.Ordinal))
         {
-            if (!await TryAsync(app))
+            if (!await TrySetUpAsync(app))
             {
                 parts.Tasks.Start(() => RetryAsync(app));
             }
@@ -34,7 +34,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
     }
 
     /// <summary>Called when another version of an app was deployed.</summary>
-    public void Deployed(string app)
+    public void OnDeployed(string app)
     {
         // Skips apps without timers: an app is often called right after its deployment, and unnecessary work
         // would delay that call.
@@ -55,15 +55,15 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
     private async Task RetryAsync(string app)
     {
-        while (!parts.Tasks.IsStopping && !await TryAsync(app))
+        while (!parts.Tasks.IsStopping && !await TrySetUpAsync(app))
         {
-            await parts.Tasks.DelayAsync(FailedPause);
+            await parts.Tasks.DelayAsync(RetryDelay);
         }
     }
 
-    private async ValueTask<bool> TryAsync(string app)
+    private async ValueTask<bool> TrySetUpAsync(string app)
     {
-        await _turn.EnterAsync(CancellationToken.None);
+        await _gate.EnterAsync(CancellationToken.None);
         try
         {
             if (!parts.Catalog.Current.Apps.TryGetValue(app, out var deployed))
@@ -74,10 +74,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
             var done = await DeclareAsync(deployed.Manifest);
             foreach (var partition in Partitions(app))
             {
-                done &= await RouseAsync(partition);
+                done &= await ResumeAsync(partition);
             }
 
-            Failpoints.Pass(Failpoint.TimersSetUp);
+            Failpoints.Hit(Failpoint.TimersSetUp);
             return done;
         }
         catch (StorageException failure)
@@ -91,7 +91,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
         }
         finally
         {
-            _turn.Exit();
+            _gate.Exit();
         }
     }
 
@@ -130,7 +130,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
             var name = TimerKeys.NameOf(entry.Key.Span);
             if (!declared.TryGetValue(name, out var wanted))
             {
-                if (Renamed(manifest, name) is { } renamed && declared.Remove(renamed, out wanted))
+                if (
+                    FindCurrentName(manifest, name) is { } renamed
+                    && declared.Remove(renamed, out wanted)
+                )
                 {
                     Rename(commit, entry, renamed, wanted);
                 }
@@ -156,7 +159,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
     /// Returns the current name of the function that was formerly called <paramref name="name"/>.
     /// Null if no function had that name.
     /// </summary>
-    private static string? Renamed(AppManifest manifest, string name) =>
+    private static string? FindCurrentName(AppManifest manifest, string name) =>
         manifest.Functions.FirstOrDefault(function => function.FormerNames.Contains(name))?.Name;
 
     /// <summary>
@@ -179,11 +182,11 @@ internal sealed class TimerSetup(DeadlineParts parts)
         }
     }
 
-    private async ValueTask<bool> RouseAsync(PartitionId partition)
+    private async ValueTask<bool> ResumeAsync(PartitionId partition)
     {
         var marker = await parts.Engine.GetAsync(
             partition,
-            new KvKey(TimerKeys.Resting),
+            new KvKey(TimerKeys.Suspended),
             ReadOptions.System,
             new System.Buffers.ArrayBufferWriter<byte>(),
             CancellationToken.None
@@ -215,7 +218,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         // Delete the marker that indicates suspended timers in the partition. The revision check
         // keeps the marker if another timer was suspended in the meantime.
-        commit.DeleteIfRevision(TimerKeys.Resting, marker.Number, KeyArea.System);
+        commit.DeleteIfRevision(TimerKeys.Suspended, marker.Number, KeyArea.System);
         return await CommitAsync(partition, commit);
     }
 

@@ -35,7 +35,7 @@ internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number
         {
             if (!IsStep(o))
             {
-                writes.Repeat(o, reader.Last);
+                writes.AddEncoded(o, reader.Last);
             }
             else if (o.Tag == CommitTag.DeleteIfRevision && deletes.Dequeue())
             {

@@ -64,7 +64,7 @@ internal sealed class CallLog(Invocation caller)
     }
 
     /// <summary>Records a call.</summary>
-    public void Keep(int ordinal, RecordedCall call)
+    public void Record(int ordinal, RecordedCall call)
     {
         lock (_lock)
         {
@@ -77,7 +77,7 @@ internal sealed class CallLog(Invocation caller)
     /// <exception cref="InvocationRefusedException">
     /// The call differs from the recorded one.
     /// </exception>
-    public void Demand(int ordinal, FunctionAddress callee, byte[] hash, RecordedCall known)
+    public void EnsureMatches(int ordinal, FunctionAddress callee, byte[] hash, RecordedCall known)
     {
         if (!known.Hash.AsSpan().SequenceEqual(hash))
         {

@@ -30,17 +30,17 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     {
         var ordinal = log.Next();
         var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), ct);
-        if (read.Refusal is { } refusal)
+        if (read.Rejection is { } refusal)
         {
             return refusal;
         }
 
         var hash = CallLog.HashOf(callee, read.Payload);
-        if ((log.Find(ordinal) ?? await StoredAsync(ordinal, ct)) is { } known)
+        if ((log.Find(ordinal) ?? await ReadStoredAsync(ordinal, ct)) is { } known)
         {
-            log.Demand(ordinal, callee, hash, known);
-            log.Keep(ordinal, known);
-            if (known.Answer is { } answer)
+            log.EnsureMatches(ordinal, callee, hash, known);
+            log.Record(ordinal, known);
+            if (known.Result is { } answer)
             {
                 return answer;
             }
@@ -61,20 +61,20 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
         );
         if (result.IsCompleted)
         {
-            await KeepAsync(ordinal, hash, slot, result);
+            await RecordAsync(ordinal, hash, slot, result);
         }
 
         return result;
     }
 
-    private AnswerSlot SlotOf(int ordinal, byte[] hash)
+    private ResultSlot SlotOf(int ordinal, byte[] hash)
     {
-        var deadline = runner.Time.GetUtcNow().AddHours(TransactionLimits.AnswerHours);
+        var deadline = runner.Time.GetUtcNow().AddHours(TransactionLimits.ResultRetentionHours);
         var deadlineMs = deadline.ToUnixTimeMilliseconds();
-        return new AnswerSlot(caller.Home, log.KeyOf(ordinal), hash, deadlineMs);
+        return new ResultSlot(caller.Home, log.KeyOf(ordinal), hash, deadlineMs);
     }
 
-    private async ValueTask<RecordedCall?> StoredAsync(int ordinal, CancellationToken ct)
+    private async ValueTask<RecordedCall?> ReadStoredAsync(int ordinal, CancellationToken ct)
     {
         if (!log.IsDurable)
         {
@@ -98,15 +98,15 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
             : null;
     }
 
-    private async ValueTask KeepAsync(
+    private async ValueTask RecordAsync(
         int ordinal,
         byte[] hash,
-        AnswerSlot? slot,
+        ResultSlot? slot,
         InvocationResult result
     )
     {
         var call = RecordedCall.Of(hash, result) with { DeadlineMs = slot?.DeadlineMs ?? 0 };
-        log.Keep(ordinal, call);
+        log.Record(ordinal, call);
         if (slot is null or { IsRecorded: true })
         {
             return;

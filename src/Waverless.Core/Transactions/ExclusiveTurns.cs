@@ -12,8 +12,8 @@ namespace Waverless.Transactions;
 internal sealed class ExclusiveTurns
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<PartitionId, LinkedList<Waiter>> _lines = [];
-    private int _lineCount;
+    private readonly Dictionary<PartitionId, LinkedList<Waiter>> _queues = [];
+    private int _queueCount;
 
     /// <summary>Waits for the exclusive turn of a partition.</summary>
     /// <exception cref="OperationCanceledException">
@@ -29,10 +29,10 @@ internal sealed class ExclusiveTurns
     /// <summary>
     /// Number of partitions in which a run holds the exclusive turn or waits for it.
     /// </summary>
-    public int Count => Volatile.Read(ref _lineCount);
+    public int Count => Volatile.Read(ref _queueCount);
 
     /// <summary>Whether no run holds an exclusive turn or waits for one.</summary>
-    public bool AreFree => Count == 0;
+    public bool IsEmpty => Count == 0;
 
     /// <summary>
     /// Returns whether any run holds or waits for a partition's exclusive turn, which blocks the
@@ -42,7 +42,7 @@ internal sealed class ExclusiveTurns
     {
         lock (_lock)
         {
-            return _lines.ContainsKey(partition);
+            return _queues.ContainsKey(partition);
         }
     }
 
@@ -50,12 +50,12 @@ internal sealed class ExclusiveTurns
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled while waiting.
     /// </exception>
-    public async ValueTask PassAsync(PartitionId partition, CancellationToken ct)
+    public async ValueTask WaitUntilFreeAsync(PartitionId partition, CancellationToken ct)
     {
         Waiter waiter;
         lock (_lock)
         {
-            if (!_lines.ContainsKey(partition))
+            if (!_queues.ContainsKey(partition))
             {
                 return;
             }
@@ -82,8 +82,8 @@ internal sealed class ExclusiveTurns
             line.Remove(node);
             if (line.Count == 0)
             {
-                _lines.Remove(waiter.Partition);
-                Volatile.Write(ref _lineCount, _lines.Count);
+                _queues.Remove(waiter.Partition);
+                Volatile.Write(ref _queueCount, _queues.Count);
                 return;
             }
 
@@ -113,10 +113,10 @@ internal sealed class ExclusiveTurns
     {
         lock (_lock)
         {
-            if (!_lines.TryGetValue(partition, out var line))
+            if (!_queues.TryGetValue(partition, out var line))
             {
-                _lines[partition] = line = new LinkedList<Waiter>();
-                Volatile.Write(ref _lineCount, _lines.Count);
+                _queues[partition] = line = new LinkedList<Waiter>();
+                Volatile.Write(ref _queueCount, _queues.Count);
             }
 
             var waiter = new Waiter(partition, wantsTurn);

@@ -62,14 +62,14 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
             }
         }
 
-        if (TakeBack(name, mode) is { } again)
+        if (Reacquire(name, mode) is { } again)
         {
-            return new ValueTask<LockGrant>(Keep(again));
+            return new ValueTask<LockGrant>(Register(again));
         }
 
         var holder = runner.Locks.Request(name, mode);
         holder.Owner = call.Invocation;
-        return holder.Turn.IsCompletedSuccessfully
+        return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
             : WaitAsync(holder, call.Invocation, call.Rerun?.Turn, ct);
     }
@@ -174,7 +174,7 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     /// null if there is no such lock. A read lock cannot be upgraded: a write request releases it and
     /// returns null.
     /// </summary>
-    private LockHolder? TakeBack(LockName name, LockMode mode)
+    private LockHolder? Reacquire(LockName name, LockMode mode)
     {
         LockHolder? holder;
         lock (_lock)
@@ -207,7 +207,7 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         // Give up the exclusive right to commit to the partition before waiting. The lock's holder
         // may need to commit before it releases the lock.
         turn?.Dispose();
-        using var bound = WaitBound.Of(waiter.Deadline, runner.Time, ct);
+        using var bound = WaitCancellation.Of(waiter.Deadline, runner.Time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, runner.Locks);
         runner.Locks.Deadlocks.Begin(blocked);
         var isGranted = false;
@@ -242,10 +242,10 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     private async ValueTask<LockGrant> RecordAsync(LockHolder holder)
     {
         await runner.Locks.RecordAsync(holder);
-        return Keep(holder);
+        return Register(holder);
     }
 
-    private LockGrant Keep(LockHolder holder)
+    private LockGrant Register(LockHolder holder)
     {
         lock (_lock)
         {
@@ -267,15 +267,15 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
 /// <summary>An invocation that waits for a lock.</summary>
 internal sealed class BlockedByLock(
     Invocation waiter,
-    WaitBound bound,
+    WaitCancellation bound,
     LockHolder holder,
     LockLeases locks
 ) : BlockedInvocation(waiter, bound)
 {
-    public override bool IsGranted => holder.Turn.IsCompletedSuccessfully;
+    public override bool IsGranted => holder.Granted.IsCompletedSuccessfully;
 
     public override Invocation? FindBlocker(BlockedSet blocked) =>
-        locks.FindOwnerBefore(holder, blocked.Has);
+        locks.FindBlocker(holder, blocked.Contains);
 
     public override string Describe()
     {

@@ -2,8 +2,8 @@ namespace Waverless.Transactions;
 
 /// <summary>State of a key that must be unchanged when a run commits.</summary>
 /// <param name="Kind">Kind of the state.</param>
-/// <param name="Number">Revision number of the value. 0 if the revision does not matter.</param>
-internal readonly record struct ReadMark(ReadKind Kind, ulong Number)
+/// <param name="Revision">Revision number of the value. 0 if the revision does not matter.</param>
+internal readonly record struct ReadMark(ReadKind Kind, ulong Revision)
 {
     /// <summary>Creates a <see cref="ReadMark"/> from the result of reading a key.</summary>
     public static ReadMark OfRead(bool found, ulong number) =>

@@ -35,7 +35,7 @@ internal sealed class ReadSet(FunctionAddress function)
 
     /// <summary>Records the state in which a read or a condition has found a key.</summary>
     /// <exception cref="InvocationRefusedException">The run has read too many keys.</exception>
-    public void Note(KvKey key, ReadMark mark)
+    public void Record(KvKey key, ReadMark mark)
     {
         if (_marks is null && _only is null)
         {
@@ -58,7 +58,7 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.Count == TransactionLimits.ReadsMax)
         {
-            throw TooMany($"{TransactionLimits.ReadsMax} keys");
+            throw TooManyReads($"{TransactionLimits.ReadsMax} keys");
         }
 
         Marks.Add(new KvKey(key.Span.ToArray()), mark);
@@ -68,19 +68,19 @@ internal sealed class ReadSet(FunctionAddress function)
     /// Records the state of a key that the run writes. The read limit is not checked, because the
     /// number of writes has its own limit.
     /// </summary>
-    public void NoteWritten(KvKey key, ReadMark mark) => Marks.TryAdd(key, mark);
+    public void RecordWritten(KvKey key, ReadMark mark) => Marks.TryAdd(key, mark);
 
     /// <summary>
     /// Records that all keys in [from, to) were read. An empty <paramref name="to"/> means no upper
     /// limit.
     /// </summary>
     /// <exception cref="InvocationRefusedException">The run has read too many ranges.</exception>
-    public void NoteRange(KvKey from, KvKey to)
+    public void RecordRange(KvKey from, KvKey to)
     {
         for (var i = 0; i < _ranges.Count; i++)
         {
             var (knownFrom, knownTo) = _ranges[i];
-            if (IsInside(from, knownTo) && IsInside(knownFrom, to))
+            if (OverlapsOrAdjoins(from, knownTo) && OverlapsOrAdjoins(knownFrom, to))
             {
                 _ranges[i] = (Earlier(knownFrom, from), Later(knownTo, to));
                 return;
@@ -89,7 +89,7 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (_ranges.Count == TransactionLimits.RangesMax)
         {
-            throw TooMany($"{TransactionLimits.RangesMax} ranges");
+            throw TooManyReads($"{TransactionLimits.RangesMax} ranges");
         }
 
         _ranges.Add((new KvKey(from.Span.ToArray()), new KvKey(to.Span.ToArray())));
@@ -123,7 +123,7 @@ internal sealed class ReadSet(FunctionAddress function)
         switch (mark.Kind)
         {
             case ReadKind.Revision:
-                commit.RequireRevision(key.Span, mark.Number);
+                commit.RequireRevision(key.Span, mark.Revision);
                 break;
             case ReadKind.Absent:
                 commit.RequireAbsent(key.Span);
@@ -134,7 +134,7 @@ internal sealed class ReadSet(FunctionAddress function)
         }
     }
 
-    private InvocationRefusedException TooMany(string bound) =>
+    private InvocationRefusedException TooManyReads(string bound) =>
         new(
             InvocationStatus.TooManyReads,
             $"'{function}' read more than {bound} in one run. Scan a single range, which can contain "
@@ -145,7 +145,7 @@ internal sealed class ReadSet(FunctionAddress function)
     /// Returns whether a range that starts at <paramref name="from"/> overlaps or adjoins an earlier range
     /// that ends at <paramref name="end"/>.
     /// </summary>
-    private static bool IsInside(KvKey from, KvKey end) =>
+    private static bool OverlapsOrAdjoins(KvKey from, KvKey end) =>
         end.Utf8.IsEmpty || KeyOrder.Instance.Compare(from, end) <= 0;
 
     private static KvKey Earlier(KvKey known, KvKey begin) =>

@@ -6,14 +6,14 @@ namespace Waverless.Transactions;
 
 /// <summary>A call of another function with its result.</summary>
 /// <param name="Hash">Hash of the call's target and payload.</param>
-/// <param name="Answer">
+/// <param name="Result">
 /// Result of the call. Null if it was too long to be recorded. The call is then repeated.
 /// </param>
-internal sealed record RecordedCall(byte[] Hash, InvocationResult? Answer)
+internal sealed record RecordedCall(byte[] Hash, InvocationResult? Result)
 {
     public const int HashBytes = 32;
     private const byte Version = 1;
-    private const byte HasAnswer = 1;
+    private const byte HasResult = 1;
     private const byte HasContentType = 2;
 
     /// <summary>Store time at which the record expires. 0 if it is only in memory.</summary>
@@ -23,7 +23,7 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Answer)
     /// Creates the record of a completed call. Includes the result unless it is too long.
     /// </summary>
     public static RecordedCall Of(byte[] hash, in InvocationResult answer) =>
-        new(hash, answer.Body.Length <= TransactionLimits.AnswerBytesMax ? answer : null);
+        new(hash, answer.Body.Length <= TransactionLimits.ResultBytesMax ? answer : null);
 
     /// <summary>
     /// Encodes the record. Format: version (1 byte), flags (1 byte), hash (32 bytes), a
@@ -32,13 +32,13 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Answer)
     /// </summary>
     public byte[] Encode()
     {
-        var type = ResponseHead.Join(Answer?.ContentType, Answer?.Head);
+        var type = ResponseHead.Join(Result?.ContentType, Result?.Head);
         var typeBytes = type is null ? 0 : Encoding.UTF8.GetByteCount(type);
         var prefix = Leb128.Length((ulong)typeBytes);
-        var body = Answer?.Body ?? default;
+        var body = Result?.Body ?? default;
         var encoded = new byte[2 + HashBytes + prefix + typeBytes + body.Length];
         encoded[0] = Version;
-        encoded[1] = (byte)((Answer is null ? 0 : HasAnswer) | (type is null ? 0 : HasContentType));
+        encoded[1] = (byte)((Result is null ? 0 : HasResult) | (type is null ? 0 : HasContentType));
         Hash.CopyTo(encoded.AsSpan(2));
         var rest = encoded.AsSpan(2 + HashBytes);
         rest = rest[Leb128.Write(rest, (ulong)typeBytes)..];
@@ -66,7 +66,7 @@ internal sealed record RecordedCall(byte[] Hash, InvocationResult? Answer)
         }
 
         var hash = encoded.Slice(2, HashBytes).ToArray();
-        if ((encoded[1] & HasAnswer) == 0)
+        if ((encoded[1] & HasResult) == 0)
         {
             return new RecordedCall(hash, null);
         }

@@ -5,7 +5,7 @@ namespace Waverless.Transactions;
 /// <summary>State that an invocation keeps between its runs after a conflict.</summary>
 internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposable
 {
-    private static readonly TimeSpan PauseLongest = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Number of runs that ended with a conflict.</summary>
     public int Conflicts { get; private set; }
@@ -31,9 +31,9 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
         }
 
         Conflicts++;
-        runner.Transactions.Conflict(call.Invocation.Address);
+        runner.Transactions.RecordConflict(call.Invocation.Address);
         Calls = outcome.Calls;
-        if (IsOver())
+        if (IsCancelledOrExpired())
         {
             return false;
         }
@@ -44,7 +44,7 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             return true;
         }
 
-        using var bound = WaitBound.Of(call, runner.Time);
+        using var bound = WaitCancellation.Of(call, runner.Time);
         try
         {
             if (Turn is not { IsHeld: true })
@@ -55,7 +55,7 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             {
                 // Other atomic functions cannot commit while this invocation blocks them, so a
                 // different kind of writer caused the conflict. Give that writer time to finish.
-                await Task.Delay(Pause(), runner.Pauses, bound.Token);
+                await Task.Delay(GetRetryDelay(), runner.DelayClock, bound.Token);
             }
         }
         catch (OperationCanceledException)
@@ -63,19 +63,19 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             return false;
         }
 
-        return !IsOver();
+        return !IsCancelledOrExpired();
     }
 
     public void Dispose() => Turn?.Dispose();
 
-    private bool IsOver() =>
+    private bool IsCancelledOrExpired() =>
         call.Cancellation.IsCancellationRequested
         || call.Invocation.Deadline.Remaining(runner.Time) == TimeSpan.Zero;
 
-    private TimeSpan Pause()
+    private TimeSpan GetRetryDelay()
     {
         var doublings = Math.Min(Conflicts - TransactionLimits.ConflictsMax, 10);
         var pause = TimeSpan.FromMilliseconds(1L << doublings);
-        return pause < PauseLongest ? pause : PauseLongest;
+        return pause < MaxRetryDelay ? pause : MaxRetryDelay;
     }
 }

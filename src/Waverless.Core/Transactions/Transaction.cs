@@ -37,7 +37,7 @@ internal sealed class Transaction(
 
     private bool IsSerializable => isolation == IsolationMode.Serializable;
 
-    private ReadOptions AtLeast =>
+    private ReadOptions MinRevisionOptions =>
         new(
             call.Invocation.Window?.Pending.Max(item => item.Position.Revision)
                 ?? call.Pending?.Position.Revision
@@ -65,7 +65,7 @@ internal sealed class Transaction(
         var read = await ReadAsync(key, into, ct);
         if (IsSerializable)
         {
-            Note(key, ReadMark.OfRead(read.Found, read.Number));
+            RecordRead(key, ReadMark.OfRead(read.Found, read.Number));
         }
 
         return read;
@@ -90,14 +90,14 @@ internal sealed class Transaction(
             page.Next is not { } next ? (range.From, range.To)
             : range.Reverse ? (next, range.To)
             : (range.From, After(next));
-        _reads.NoteRange(from, to);
+        _reads.RecordRange(from, to);
         foreach (var entry in page.Entries)
         {
             // The conflict check for a range does not detect expired values. Each key that can expire
             // therefore gets its own check.
             if (entry.DeadlineMs != 0)
             {
-                Note(entry.Key, new ReadMark(ReadKind.Revision, entry.Number));
+                RecordRead(entry.Key, new ReadMark(ReadKind.Revision, entry.Number));
             }
         }
 
@@ -111,7 +111,7 @@ internal sealed class Transaction(
     /// <returns>
     /// The index of the failed condition (-1 if all conditions hold) and the batch's writes.
     /// </returns>
-    public async ValueTask<(int Failed, Commit Writes)> DecideAsync(
+    public async ValueTask<(int Failed, Commit Writes)> EvaluateAsync(
         Commit batch,
         CancellationToken ct
     )
@@ -126,7 +126,7 @@ internal sealed class Transaction(
         var condition = 0;
         foreach (var step in BatchStep.Of(batch))
         {
-            var holds = await HoldsAsync(step, ct);
+            var holds = await IsSatisfiedAsync(step, ct);
             if (step.Tag == CommitTag.DeleteIfRevision)
             {
                 deletes.Enqueue(holds);
@@ -152,7 +152,7 @@ internal sealed class Transaction(
         var commit = Writes.Complete();
         if (!IsSerializable)
         {
-            await NoteWrittenAsync(ct);
+            await RecordWrittenAsync(ct);
         }
 
         _reads.AppendTo(commit, _snapshot?.Number ?? 0);
@@ -163,7 +163,7 @@ internal sealed class Transaction(
     /// Marks the run as conflicted, because data that it read has changed, and returns the
     /// exception to throw.
     /// </summary>
-    public InvocationRefusedException MeetConflict()
+    public InvocationRefusedException MarkConflicted()
     {
         IsConflicted = true;
         return new InvocationRefusedException(
@@ -182,13 +182,13 @@ internal sealed class Transaction(
     /// Adds a commit condition for each written key, for <c>isolation: snapshot</c>. If two runs
     /// write the same key, only the first commit takes effect. Reads are not checked.
     /// </summary>
-    private async ValueTask NoteWrittenAsync(CancellationToken ct)
+    private async ValueTask RecordWrittenAsync(CancellationToken ct)
     {
         if (_snapshot is null)
         {
             if (_first is { } first && Writes.Wrote(first.Key) is not null)
             {
-                _reads.NoteWritten(first.Key, first.Mark);
+                _reads.RecordWritten(first.Key, first.Mark);
             }
 
             return;
@@ -197,11 +197,11 @@ internal sealed class Transaction(
         foreach (var key in Writes.WrittenKeys)
         {
             var read = await ReadAsync(key, new DiscardingBufferWriter(), ct);
-            _reads.NoteWritten(key, ReadMark.OfRead(read.Found, read.Number));
+            _reads.RecordWritten(key, ReadMark.OfRead(read.Found, read.Number));
         }
     }
 
-    private async ValueTask<bool> HoldsAsync(BatchStep step, CancellationToken ct)
+    private async ValueTask<bool> IsSatisfiedAsync(BatchStep step, CancellationToken ct)
     {
         if (Writes.Wrote(step.Key) is { } isPresent)
         {
@@ -224,7 +224,10 @@ internal sealed class Transaction(
         {
             var mark = ReadMark.OfRead(read.Found, read.Number);
             var isOfPresence = step.Tag is CommitTag.RequirePresent or CommitTag.RequireAbsent;
-            Note(step.Key, isOfPresence && read.Found ? new ReadMark(ReadKind.Present, 0) : mark);
+            RecordRead(
+                step.Key,
+                isOfPresence && read.Found ? new ReadMark(ReadKind.Present, 0) : mark
+            );
         }
 
         return holds;
@@ -245,7 +248,7 @@ internal sealed class Transaction(
         var copy = new KvKey(key.Span.ToArray());
         var read =
             call.Claim?.Value?.Take(copy, into)
-            ?? await commits.Engine.GetAsync(Home, copy, AtLeast, into, ct);
+            ?? await commits.Engine.GetAsync(Home, copy, MinRevisionOptions, into, ct);
         _first = (copy, ReadMark.OfRead(read.Found, read.Number));
         return read;
     }
@@ -257,26 +260,26 @@ internal sealed class Transaction(
             return present;
         }
 
-        _snapshot = await commits.Engine.SnapshotAsync(Home, AtLeast, ct);
+        _snapshot = await commits.Engine.SnapshotAsync(Home, MinRevisionOptions, ct);
         if (_first is { } first)
         {
             var discarded = new DiscardingBufferWriter();
             var again = await _snapshot.GetAsync(first.Key, KeyArea.Data, discarded, ct);
             if (ReadMark.OfRead(again.Found, again.Number) != first.Mark)
             {
-                throw MeetConflict();
+                throw MarkConflicted();
             }
         }
 
         return _snapshot;
     }
 
-    private void Note(KvKey key, ReadMark mark)
+    private void RecordRead(KvKey key, ReadMark mark)
     {
         // A key of an invalid length can never be written, so it needs no condition.
         if (key.Span.Length > 0 && key.Span.Length <= commits.Limits.KeyBytesMax)
         {
-            _reads.Note(key, mark);
+            _reads.Record(key, mark);
         }
     }
 

@@ -30,11 +30,11 @@ internal static class TransactionLimits
     /// Maximum size in bytes of a call's recorded result. A larger result is not recorded, so the
     /// call is made again if the calling function is retried.
     /// </summary>
-    public const int AnswerBytesMax = 64 * 1024;
+    public const int ResultBytesMax = 64 * 1024;
 
     /// <summary>
     /// Number of hours after which a call's recorded result expires if the calling function's event
     /// never completes.
     /// </summary>
-    public const int AnswerHours = 24;
+    public const int ResultRetentionHours = 24;
 }

@@ -48,7 +48,7 @@ internal sealed class TransactionMetrics
         );
     }
 
-    public void Conflict(FunctionAddress function)
+    public void RecordConflict(FunctionAddress function)
     {
         var labels = _labels.Function(function);
         _conflicts.Add(1, new TagList { { "app", labels.App }, { "function", labels.Function } });

@@ -21,5 +21,5 @@ internal interface INodeView
     IViewMerge? Merge { get; }
 
     /// <summary>Reads the view. Errors in the query are returned, not thrown.</summary>
-    ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct);
+    ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct);
 }

@@ -9,7 +9,7 @@ internal interface IViewMerge
     /// <summary>
     /// Whether <see cref="Write"/> reports the nodes that are down, so that the caller need not list them.
     /// </summary>
-    bool NamesCountedOut => false;
+    bool ReportsDownNodes => false;
 
     /// <summary>Writes the properties of the merged object.</summary>
     /// <param name="answers">The JSON object of each node.</param>

@@ -28,7 +28,7 @@ internal sealed class MergedList(string list, string order, bool isDescending) :
             )
             .ToList();
         items.Sort((a, b) => isDescending ? Compare(b, a) : Compare(a, b));
-        query.TryNumber("limit", 1, ViewPage.LimitMax, ViewPage.LimitDefault, out var limit);
+        query.TryGetNumber("limit", 1, ViewPage.LimitMax, ViewPage.LimitDefault, out var limit);
         var isMore =
             items.Count > limit
             || answers.Any(answer => answer.Answer.TryGetProperty("next", out _));

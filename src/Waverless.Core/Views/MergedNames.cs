@@ -17,7 +17,7 @@ internal sealed class MergedNames(string list, string name) : IViewMerge
         Utf8JsonWriter json
     )
     {
-        query.TryNumber("limit", 1, ViewPage.LimitMax, ViewPage.LimitDefault, out var limit);
+        query.TryGetNumber("limit", 1, ViewPage.LimitMax, ViewPage.LimitDefault, out var limit);
         var lists = answers.Select(answer => answer.Answer.GetProperty(list));
         var all = MergedObject.Groups(lists, name).ToList();
         var page = all.Take((int)limit).ToList();

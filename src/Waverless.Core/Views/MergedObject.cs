@@ -4,7 +4,7 @@ namespace Waverless.Views;
 
 /// <summary>
 /// Merges the responses of several nodes about the same object, such as an app. Invocation counts
-/// and the properties in <see cref="Added"/> are summed, functions are merged by name, and all
+/// and the properties in <see cref="SummedProperties"/> are summed, functions are merged by name, and all
 /// other values are taken from the first node.
 /// </summary>
 internal static class MergedObject
@@ -18,7 +18,14 @@ internal static class MergedObject
     private const string Functions = "functions";
     private const string Function = "function";
 
-    private static readonly string[] Added = ["backlog", "deadLetters", "parked", "keys", "bytes"];
+    private static readonly string[] SummedProperties =
+    [
+        "backlog",
+        "deadLetters",
+        "parked",
+        "keys",
+        "bytes",
+    ];
 
     /// <summary>Writes the properties of the merged object.</summary>
     public static void WriteMembers(Utf8JsonWriter json, IReadOnlyCollection<JsonElement> told)
@@ -28,11 +35,14 @@ internal static class MergedObject
         foreach (var member in members)
         {
             var first = member.First();
-            if (RunsJson.IsOne(first))
+            if (RunsJson.HasCounts(first))
             {
                 WriteRuns(json, member.Key, member);
             }
-            else if (first.ValueKind == JsonValueKind.Number && Added.Contains(member.Key))
+            else if (
+                first.ValueKind == JsonValueKind.Number
+                && SummedProperties.Contains(member.Key)
+            )
             {
                 json.WriteNumber(member.Key, member.Sum(value => value.GetInt64()));
             }

@@ -16,7 +16,7 @@ internal static class RunsJson
     private const string Times = "times";
 
     /// <summary>Returns whether a JSON value contains invocation counts.</summary>
-    public static bool IsOne(JsonElement json) =>
+    public static bool HasCounts(JsonElement json) =>
         json.ValueKind == JsonValueKind.Object
         && json.TryGetProperty(Invocations, out var count)
         && count.ValueKind == JsonValueKind.Number;

@@ -16,14 +16,14 @@ internal readonly record struct ViewPage(string? After, int Limit)
     /// <summary>
     /// Reads the page parameters of a query. Returns null on success, and otherwise the error.
     /// </summary>
-    public static ViewAnswer? Read(ViewQuery query, out ViewPage page)
+    public static ViewResponse? Read(ViewQuery query, out ViewPage page)
     {
-        var isRead = query.TryNumber("limit", 1, LimitMax, LimitDefault, out var limit);
+        var isRead = query.TryGetNumber("limit", 1, LimitMax, LimitDefault, out var limit);
         page = new ViewPage(query["after"], (int)limit);
         return isRead
             ? null
-            : ViewAnswer.Refuse(
-                ViewAnswer.BadRequest,
+            : ViewResponse.Error(
+                ViewResponse.BadRequest,
                 $"'limit' is '{query["limit"]}'; expected a whole number from 1 to {LimitMax}."
             );
     }

@@ -23,7 +23,7 @@ internal sealed class ViewQuery(IEnumerable<KeyValuePair<string, string>> argume
     /// <summary>
     /// Reads a whole number. Returns false if the argument is not a number in the given range.
     /// </summary>
-    public bool TryNumber(string name, long min, long max, long missing, out long number)
+    public bool TryGetNumber(string name, long min, long max, long missing, out long number)
     {
         number = missing;
         return this[name] is not { } text

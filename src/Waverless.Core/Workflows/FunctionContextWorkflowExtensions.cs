@@ -48,8 +48,8 @@ public static class FunctionContextWorkflowExtensions
 
     /// <inheritdoc
     /// cref="StartWorkflowAsync{T}(FunctionContext, string, T, JsonTypeInfo{T}, WorkflowOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<string> StartWorkflowAsync<T>(
         this FunctionContext context,
         string function,
@@ -103,8 +103,8 @@ public static class FunctionContextWorkflowExtensions
 
     /// <inheritdoc
     /// cref="RaiseWorkflowEventAsync{T}(FunctionContext, string, string, string, T, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask RaiseWorkflowEventAsync<T>(
         this FunctionContext context,
         string function,

@@ -13,7 +13,7 @@ namespace Waverless.Workflows;
 internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
     : IWorkflows
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
     public async ValueTask<string> StartAsync(
         string function,
@@ -23,8 +23,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         var address = AddressOf(function);
-        await ready.Use().OrCancelledAsync(ct);
-        WorkflowMessage.Demand(commits.Catalog, address);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        WorkflowMessage.EnsureDeployed(commits.Catalog, address);
         var id = options?.Id ?? commits.Jobs.NewKey();
         var message = WorkflowMessage.Start(
             function,
@@ -48,7 +48,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         var address = AddressOf(function);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var key = WorkflowRecords.KeyOf(address.Function, id);
         var stored = await ReaderOf(address, id).ReadRecordAsync(key, ct);
         return stored is { } json ? WorkflowJson.Read(address, id, json) : null;
@@ -61,13 +61,13 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         var address = AddressOf(function);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var signal = WorkflowInput.SignalOf(address.Function, id, HomeOf(address, id));
         return await runs.WaitAsync(
             signal,
             () => FindAsync(function, id, ct),
             static workflow => workflow.HasEnded,
-            LongestPause,
+            MaxPollInterval,
             ct
         );
     }
@@ -89,7 +89,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var wanted = query ?? new WorkflowQuery();
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         return await new WorkflowScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct);
     }
 
@@ -105,7 +105,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         string function,
         string id,
         CancellationToken ct = default
-    ) => SendAsync(Steer(function, id, WorkflowInputKind.Cancel), ct);
+    ) => SendAsync(ControlMessage(function, id, WorkflowInputKind.Cancel), ct);
 
     public ValueTask<bool> TerminateAsync(
         string function,
@@ -114,8 +114,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct = default
     )
     {
-        var text = Encoding.UTF8.GetBytes(WorkflowLimits.Cut(reason ?? ""));
-        return SendAsync(Steer(function, id, WorkflowInputKind.Terminate, 0, text), ct);
+        var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
+        return SendAsync(ControlMessage(function, id, WorkflowInputKind.Terminate, 0, text), ct);
     }
 
     public async ValueTask<bool> RetryAsync(
@@ -136,7 +136,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 );
             }
 
-            return await SendAsync(Steer(function, id, WorkflowInputKind.Wake), ct);
+            return await SendAsync(ControlMessage(function, id, WorkflowInputKind.Wake), ct);
         }
 
         if (await FindAsync(function, id, ct) is not { } workflow)
@@ -165,7 +165,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);
-        var message = Steer(function, id, WorkflowInputKind.Rewind, number, payload);
+        var message = ControlMessage(function, id, WorkflowInputKind.Rewind, number, payload);
         return await RestartAsync(message, ct);
     }
 
@@ -218,7 +218,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return WorkflowTimeline.Of(history.Concat(records.Waiting));
     }
 
-    private static Message Steer(
+    private static Message ControlMessage(
         string function,
         string id,
         WorkflowInputKind kind,

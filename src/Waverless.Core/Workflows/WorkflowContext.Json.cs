@@ -11,8 +11,8 @@ public sealed partial class WorkflowContext
 {
     /// <inheritdoc
     /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<T> Step<T>(
         string name,
         Func<CancellationToken, Task<T>> run,
@@ -21,8 +21,8 @@ public sealed partial class WorkflowContext
 
     /// <inheritdoc
     /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<T> Step<T>(string name, Func<Task<T>> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
@@ -32,8 +32,8 @@ public sealed partial class WorkflowContext
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})"/>
     /// <param name="function">Address of the function, or only its name if it is in the same app.</param>
     /// <param name="input">Input of the function. It is serialized by its runtime type.</param>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<InvocationResult> Call(string function, object? input) =>
         Call(function, Encode(input), isJson: true);
 
@@ -45,11 +45,11 @@ public sealed partial class WorkflowContext
     /// The deserialized response, or the type's default value if the response has no body.
     /// </returns>
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public async Task<TOut?> Call<TOut>(string function, object? input)
     {
-        var result = await Here(Call(function, Encode(input), isJson: true));
+        var result = await ContinueInline(Call(function, Encode(input), isJson: true));
         return Read(result, WebJson.TypeOf<TOut>());
     }
 
@@ -59,19 +59,19 @@ public sealed partial class WorkflowContext
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
     /// <returns>Data of the event. The default value of the type after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<T?> WaitForEvent<T>(string name, TimeSpan? timeout = null) =>
         WaitForEvent(name, WebJson.TypeOf<T>(), timeout);
 
     /// <inheritdoc
     /// cref="ContinueAsNew{T}(T, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.TypeOf<T>());
 
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     private static ReadOnlyMemory<byte> Encode(object? input) =>
         JsonSerializer.SerializeToUtf8Bytes(
             input,

@@ -89,7 +89,7 @@ public sealed partial class WorkflowContext
     /// </exception>
     public Guid NewGuid()
     {
-        Turn.Run.DemandCurrent();
+        Turn.Run.EnsureCurrent();
         var bytes = Seed($"guid {_guids++}").AsSpan(0, 16);
         bytes[6] = (byte)((bytes[6] & 0x0F) | 0x80);
         bytes[8] = (byte)((bytes[8] & 0x3F) | 0x80);
@@ -117,8 +117,8 @@ public sealed partial class WorkflowContext
     )
     {
         ArgumentNullException.ThrowIfNull(run);
-        var ended = await Here(
-            BeginStep(name, async ct => Record(name, await run(ct), type), options)
+        var ended = await ContinueInline(
+            BeginStep(name, async ct => SerializeResult(name, await run(ct), type), options)
         );
         return JsonSerializer.Deserialize(ended!.Data.Span, type)!;
     }
@@ -178,7 +178,7 @@ public sealed partial class WorkflowContext
         JsonTypeInfo<TOut> outputType
     )
     {
-        var result = await Here(
+        var result = await ContinueInline(
             Call(function, JsonSerializer.SerializeToUtf8Bytes(input, inputType), isJson: true)
         );
         return Read(result, outputType);
@@ -193,7 +193,7 @@ public sealed partial class WorkflowContext
     public Task Sleep(TimeSpan time)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
-        return Turn.Run.Begin(HistoryKind.Sleep, "", item => Until(item, time)).Ended;
+        return Turn.Run.Begin(HistoryKind.Sleep, "", item => WithDueTime(item, time)).Ended;
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ public sealed partial class WorkflowContext
     /// <returns>Data of the event. Null after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
-        (await Here(BeginWait(name, timeout, refuse: null)))?.Data;
+        (await ContinueInline(BeginWait(name, timeout, refuse: null)))?.Data;
 
     /// <summary>
     /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
@@ -224,7 +224,7 @@ public sealed partial class WorkflowContext
     {
         ArgumentNullException.ThrowIfNull(type);
         var received = default(T);
-        await Here(BeginWait(name, timeout, Receive));
+        await ContinueInline(BeginWait(name, timeout, Receive));
         return received;
 
         string? Receive(ReadOnlyMemory<byte> data)
@@ -236,7 +236,7 @@ public sealed partial class WorkflowContext
             }
             catch (Exception malformed) when (malformed is not OutOfMemoryException)
             {
-                return WorkflowLimits.Cut(malformed.Message);
+                return WorkflowLimits.Truncate(malformed.Message);
             }
         }
     }
@@ -271,7 +271,7 @@ public sealed partial class WorkflowContext
     public void OnFailure(Func<Task> undo)
     {
         ArgumentNullException.ThrowIfNull(undo);
-        Turn.Run.Compensate(undo);
+        Turn.Run.AddCompensation(undo);
     }
 
     /// <summary>
@@ -281,7 +281,7 @@ public sealed partial class WorkflowContext
     /// <param name="change">Name of the change.</param>
     public bool Changed(string change)
     {
-        DemandName(change, nameof(change));
+        EnsureValidName(change, nameof(change));
         return Turn.Run.HasChanged(change);
     }
 
@@ -313,13 +313,14 @@ public sealed partial class WorkflowContext
     /// <param name="input">Input for the new start.</param>
     /// <param name="type">JSON metadata of the input.</param>
     public void ContinueAsNew<T>(T input, JsonTypeInfo<T> type) =>
-        Turn.Run.Next = JsonSerializer.SerializeToUtf8Bytes(input, type);
+        Turn.Run.NextInput = JsonSerializer.SerializeToUtf8Bytes(input, type);
 
     /// <summary>
     /// Awaits a task so that the continuation runs synchronously on the thread that completes the task. User
     /// code that awaits with <c>ConfigureAwait(false)</c> then stays on the workflow's thread.
     /// </summary>
-    private static ConfiguredTaskAwaitable<T> Here<T>(Task<T> task) => task.ConfigureAwait(false);
+    private static ConfiguredTaskAwaitable<T> ContinueInline<T>(Task<T> task) =>
+        task.ConfigureAwait(false);
 
     private async Task<InvocationResult> Call(
         string function,
@@ -328,14 +329,14 @@ public sealed partial class WorkflowContext
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
-        var ended = await Here(Turn.Call(function, payload.ToArray(), isJson).Ended);
+        var ended = await ContinueInline(Turn.Call(function, payload.ToArray(), isJson).Ended);
         var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
         return result.HttpStatus < 400
             ? result
             : throw new StepFailedException(
                 function,
                 $"'{function}' responded with the status {result.HttpStatus}: "
-                    + WorkflowLimits.Cut(result.Text)
+                    + WorkflowLimits.Truncate(result.Text)
             );
     }
 
@@ -343,7 +344,7 @@ public sealed partial class WorkflowContext
     /// Serializes the result of a step. A failure throws <see cref="StepFailedException"/>, so that
     /// the step, which has already run, is not retried.
     /// </summary>
-    private static byte[] Record<T>(string step, T result, JsonTypeInfo<T> type)
+    private static byte[] SerializeResult<T>(string step, T result, JsonTypeInfo<T> type)
     {
         try
         {
@@ -363,7 +364,7 @@ public sealed partial class WorkflowContext
         Func<ReadOnlyMemory<byte>, string?>? refuse
     )
     {
-        DemandName(name, nameof(name));
+        EnsureValidName(name, nameof(name));
         ArgumentOutOfRangeException.ThrowIfLessThan(
             timeout ?? default,
             TimeSpan.Zero,
@@ -373,15 +374,15 @@ public sealed partial class WorkflowContext
             .Run.Begin(
                 HistoryKind.Wait,
                 name,
-                item => timeout is { } time ? Until(item, time) : item,
-                item => new OpenStep(item) { Refuse = refuse }
+                item => timeout is { } time ? WithDueTime(item, time) : item,
+                item => new OpenStep(item) { Validator = refuse }
             )
             .Ended;
     }
 
     private Task<HistoryItem?> BeginStep(string name, StepCode code, StepOptions? options)
     {
-        DemandName(name, nameof(name));
+        EnsureValidName(name, nameof(name));
         return Turn
             .Run.Begin(
                 HistoryKind.Step,
@@ -404,7 +405,7 @@ public sealed partial class WorkflowContext
     private byte[] Seed(string purpose) =>
         SHA256.HashData(Encoding.UTF8.GetBytes($"{Turn.Seed}/{purpose}"));
 
-    private static HistoryItem Until(HistoryItem item, TimeSpan time) =>
+    private static HistoryItem WithDueTime(HistoryItem item, TimeSpan time) =>
         item with
         {
             DueMs = Math.Min(
@@ -413,10 +414,10 @@ public sealed partial class WorkflowContext
             ),
         };
 
-    private static void DemandName(string name, string parameter)
+    private static void EnsureValidName(string name, string parameter)
     {
         ArgumentNullException.ThrowIfNull(name, parameter);
-        if (WorkflowLimits.RefuseName(name) is { } why)
+        if (WorkflowLimits.ValidateName(name) is { } why)
         {
             throw new ArgumentException($"The name '{name}' {why}.", parameter);
         }

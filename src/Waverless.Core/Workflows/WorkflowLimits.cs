@@ -39,7 +39,7 @@ internal static class WorkflowLimits
     /// Maximum size in bytes of a call input that the history keeps. Longer inputs are stored only in
     /// the message to the called function.
     /// </summary>
-    public const int ShownBytesMax = 4 * 1024;
+    public const int CallInputBytesMax = 4 * 1024;
 
     /// <summary>
     /// Number of messages that a workflow collects in one commit. Further steps go into the next commit.
@@ -68,17 +68,17 @@ internal static class WorkflowLimits
         TimeSpan.FromSeconds(Math.Min(10L << (int)Math.Min(checks, 10), 3_600));
 
     /// <summary>Returns the reason why an id is not valid. Null if it is valid.</summary>
-    public static string? RefuseId(string id) =>
-        Refuse(id, IdBytesMax, System.Text.Encoding.UTF8.GetByteCount(id));
+    public static string? ValidateId(string id) =>
+        Validate(id, IdBytesMax, System.Text.Encoding.UTF8.GetByteCount(id));
 
     /// <summary>Returns the reason why a name is not valid. Null if it is valid.</summary>
-    public static string? RefuseName(string name) => Refuse(name, NameCharsMax, name.Length);
+    public static string? ValidateName(string name) => Validate(name, NameCharsMax, name.Length);
 
     /// <summary>Truncates an error message to <see cref="TextCharsMax"/> characters.</summary>
-    public static string Cut(string text) =>
+    public static string Truncate(string text) =>
         text.Length <= TextCharsMax ? text : text[..TextCharsMax];
 
-    private static string? Refuse(string text, int max, int length) =>
+    private static string? Validate(string text, int max, int length) =>
         length is 0 || length > max ? $"has length {length}; expected 1 to {max}"
         : text.Any(char.IsControl) ? "must not contain control characters"
         : text.Contains('/') ? "must not contain '/'"

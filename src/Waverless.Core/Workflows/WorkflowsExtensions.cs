@@ -41,8 +41,8 @@ public static class WorkflowsExtensions
 
     /// <inheritdoc
     /// cref="StartAsync{T}(IWorkflows, string, T, JsonTypeInfo{T}, WorkflowOptions?, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<string> StartAsync<T>(
         this IWorkflows workflows,
         string function,
@@ -85,8 +85,8 @@ public static class WorkflowsExtensions
 
     /// <inheritdoc
     /// cref="RaiseEventAsync{T}(IWorkflows, string, string, string, T, JsonTypeInfo{T}, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<bool> RaiseEventAsync<T>(
         this IWorkflows workflows,
         string function,

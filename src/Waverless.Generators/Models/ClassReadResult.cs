@@ -6,6 +6,6 @@ namespace Waverless.Generators.Models;
 /// <param name="Findings">Errors and warnings.</param>
 internal sealed record ClassReadResult(
     FunctionSet? Set,
-    EquatableArray<Declared> Declared,
+    EquatableArray<DeclaredAddress> Declared,
     EquatableArray<Finding> Findings
 );

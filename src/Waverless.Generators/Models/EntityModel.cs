@@ -49,8 +49,8 @@ internal sealed record EntityShape(EquatableArray<JsonValue> Values, int Argumen
 /// <param name="Name">Name of the property.</param>
 /// <param name="Type">Type of the property, as C# code.</param>
 /// <param name="Converters">Calls that add the converters of the type.</param>
-/// <param name="Missing">Value to use if the JSON lacks the property, as C# code.</param>
-internal sealed record JsonValue(string Name, string Type, string Converters, string Missing);
+/// <param name="DefaultValue">Value to use if the JSON lacks the property, as C# code.</param>
+internal sealed record JsonValue(string Name, string Type, string Converters, string DefaultValue);
 
 /// <summary>The result of reading an entity.</summary>
 /// <param name="Entity">The entity. Null if the declaration is invalid.</param>

@@ -5,18 +5,18 @@ namespace Waverless.Generators.Models;
 /// <param name="Method">Name of the method.</param>
 /// <param name="IsStatic">Whether the method is static.</param>
 /// <param name="Arguments">Arguments of the call, in order.</param>
-/// <param name="Answer">Conversion of the return value.</param>
+/// <param name="Response">Conversion of the return value.</param>
 /// <param name="Settings">Builder calls that declare the triggers and limits.</param>
 internal sealed record FunctionMethod(
     string Address,
     string Method,
     bool IsStatic,
     EquatableArray<Argument> Arguments,
-    Answer Answer,
+    ResponseModel Response,
     EquatableArray<string> Settings
 )
 {
     /// <summary>Whether the generated handler must be asynchronous.</summary>
     public bool IsAsync =>
-        Answer.IsAwaited || Answer.HasAwait || Arguments.Any(argument => argument.IsAwaited);
+        Response.IsAwaited || Response.HasAwait || Arguments.Any(argument => argument.IsAwaited);
 }

@@ -37,7 +37,7 @@ internal static class AccessReader
                 findings.Add(
                     Finding.At(
                         Rules.BadMethod,
-                        Names.PlaceOf(attribute, method),
+                        Names.LocationOf(attribute, method),
                         method.Name,
                         $"the policy of [{type.Name}] is known only at run time; expected [Authorize]"
                     )

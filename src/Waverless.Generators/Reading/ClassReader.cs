@@ -23,35 +23,35 @@ internal sealed class ClassReader
 
     private ClassReadResult Read()
     {
-        if (BadClass() is { } why)
+        if (ValidateClass() is { } why)
         {
             Report(Rules.BadClass, _type.Name, why);
-            return End(null, []);
+            return CreateResult(null, []);
         }
 
         var app = _attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "";
         if (NameRules.RefuseApp(app) is { } refusal)
         {
             Report(Rules.BadName, app, refusal);
-            return End(null, []);
+            return CreateResult(null, []);
         }
 
         var json = JsonTypes.Of(JsonContext());
         var constructor = _type.IsStatic ? null : ConstructorReader.Read(_type, _findings);
         var functions = new List<FunctionMethod>();
-        var declared = new List<Declared>();
+        var declared = new List<DeclaredAddress>();
         foreach (var method in _type.GetMembers().OfType<IMethodSymbol>())
         {
             var reader = new MethodReader(method, app, json, _findings);
             // Without a valid constructor, only static methods can be functions.
             if (
-                reader.Read(constructor?.Needs ?? []) is { } function
+                reader.Read(constructor?.RequiredServices ?? []) is { } function
                 && (function.IsStatic || constructor is not null)
             )
             {
                 functions.Add(function);
-                var place = SourcePlace.Of(method.Locations.FirstOrDefault());
-                declared.Add(new Declared(function.Address, place));
+                var place = LocationData.Of(method.Locations.FirstOrDefault());
+                declared.Add(new DeclaredAddress(function.Address, place));
             }
         }
 
@@ -60,32 +60,32 @@ internal sealed class ClassReader
             _type.ContainingNamespace is { IsGlobalNamespace: false } space
                 ? space.ToDisplayString()
                 : "",
-            string.Concat(Around(_type).Select(type => type.Name)),
+            string.Concat(NestingChain(_type).Select(type => type.Name)),
             constructor is null ? null : new EquatableArray<string>([.. constructor.Arguments]),
             json.Context,
             new EquatableArray<string>([.. json.Used]),
             new EquatableArray<FunctionMethod>([.. functions])
         );
-        return End(set, declared);
+        return CreateResult(set, declared);
     }
 
-    private ClassReadResult End(FunctionSet? set, List<Declared> declared) =>
+    private ClassReadResult CreateResult(FunctionSet? set, List<DeclaredAddress> declared) =>
         new(
             set,
-            new EquatableArray<Declared>([.. declared]),
+            new EquatableArray<DeclaredAddress>([.. declared]),
             new EquatableArray<Finding>([.. _findings])
         );
 
-    private string? BadClass()
+    private string? ValidateClass()
     {
-        var isHidden = Around(_type)
+        var isHidden = NestingChain(_type)
             .Any(type =>
                 type.IsFileLocal
                 || type.DeclaredAccessibility
                     is not (Accessibility.Public or Accessibility.Internal)
             );
         return isHidden ? "it must be public or internal"
-            : Around(_type).Any(type => type.IsGenericType) ? "it must not be generic"
+            : NestingChain(_type).Any(type => type.IsGenericType) ? "it must not be generic"
             : _type.IsAbstract && !_type.IsStatic ? "it must not be abstract"
             : null;
     }
@@ -120,10 +120,10 @@ internal sealed class ClassReader
     }
 
     private void Report(DiagnosticDescriptor rule, params string[] arguments) =>
-        _findings.Add(Finding.At(rule, Names.PlaceOf(_attribute, _type), arguments));
+        _findings.Add(Finding.At(rule, Names.LocationOf(_attribute, _type), arguments));
 
     /// <summary>Returns the containing classes and the class itself, the outermost first.</summary>
-    private static ImmutableStack<INamedTypeSymbol> Around(INamedTypeSymbol type)
+    private static ImmutableStack<INamedTypeSymbol> NestingChain(INamedTypeSymbol type)
     {
         var around = ImmutableStack<INamedTypeSymbol>.Empty;
         for (var at = type; at is not null; at = at.ContainingType)

@@ -50,7 +50,7 @@ internal static class ConstructorReader
             var name = Names.Of(parameter.Type);
             if (
                 name is Names.Context or Names.Token
-                || ParameterShape.Refuse(parameter) is not null
+                || ParameterShape.Validate(parameter) is not null
             )
             {
                 var why =
@@ -62,7 +62,7 @@ internal static class ConstructorReader
 
             var service = ServiceArgument.Read(parameter, "services");
             arguments.Add(service.Value);
-            if (service.Need is { } need)
+            if (service.Requirement is { } need)
             {
                 needs.Add(need);
             }
@@ -90,8 +90,8 @@ internal static class ConstructorReader
 /// <param name="Arguments">
 /// Expressions for the arguments. <c>services</c> is the scope's service provider.
 /// </param>
-/// <param name="Needs">Services that must be registered.</param>
+/// <param name="RequiredServices">Services that must be registered.</param>
 internal sealed record ClassConstructor(
     IReadOnlyList<string> Arguments,
-    IReadOnlyList<string> Needs
+    IReadOnlyList<string> RequiredServices
 );

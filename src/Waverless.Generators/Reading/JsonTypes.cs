@@ -55,7 +55,7 @@ internal sealed class JsonTypes
     }
 
     /// <summary>Returns whether the JSON context contains a type.</summary>
-    public bool Knows(ITypeSymbol type) => _known.Contains(Names.Of(type));
+    public bool Contains(ITypeSymbol type) => _known.Contains(Names.Of(type));
 
     /// <summary>Returns an expression for the metadata of a type.</summary>
     public string Metadata(ITypeSymbol type)

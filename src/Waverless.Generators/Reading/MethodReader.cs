@@ -18,17 +18,17 @@ internal sealed class MethodReader(
     /// <returns>Null if the method is not a function or is invalid.</returns>
     public FunctionMethod? Read(IReadOnlyList<string> needs)
     {
-        if (!Names.Starts.Any(name => method.Find(name) is not null))
+        if (!Names.TriggerAttributes.Any(name => method.Find(name) is not null))
         {
-            if (Names.Uses.Any(name => method.Find(name) is not null))
+            if (Names.SettingAttributes.Any(name => method.Find(name) is not null))
             {
-                Report(Rules.NotStarted, method.Name);
+                Report(Rules.MissingTrigger, method.Name);
             }
 
             return null;
         }
 
-        if (BadMethod() is { } why)
+        if (ValidateMethod() is { } why)
         {
             Report(Rules.BadMethod, method.Name, why);
             return null;
@@ -43,9 +43,9 @@ internal sealed class MethodReader(
 
         var before = findings.Count;
         var placeholders = PlaceholderNames.Of(method, findings);
-        placeholders.FindUnbound(method, findings);
+        placeholders.ReportUnbound(method, findings);
         var parameters = new ParametersReader(method, json, placeholders, findings).Read();
-        var answer = new AnswerReader(method, json).Read(findings);
+        var answer = new ReturnValueReader(method, json).Read(findings);
         var declared = SettingsReader.Read(method, findings);
         if (findings.Skip(before).Any(found => found.Descriptor != Rules.UnboundPlaceholder))
         {
@@ -55,7 +55,7 @@ internal sealed class MethodReader(
         var settings = declared
             .Concat(SensitiveMembers.Read(method))
             .Concat(method.IsStatic ? [] : needs)
-            .Concat(parameters.Needs)
+            .Concat(parameters.RequiredServices)
             .Distinct();
         return new FunctionMethod(
             $"{app}/{function}",
@@ -67,7 +67,7 @@ internal sealed class MethodReader(
         );
     }
 
-    private string? BadMethod()
+    private string? ValidateMethod()
     {
         var isAsyncVoid = method is { IsAsync: true, ReturnsVoid: true };
         return method.DeclaredAccessibility
@@ -85,9 +85,9 @@ internal sealed class MethodReader(
     }
 
     private void Report(DiagnosticDescriptor rule, params string[] arguments) =>
-        findings.Add(Finding.At(rule, PlaceOfName(), arguments));
+        findings.Add(Finding.At(rule, LocationOfName(), arguments));
 
-    private Location? PlaceOfName() =>
+    private Location? LocationOfName() =>
         method.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax()
             is MethodDeclarationSyntax declaration
             ? declaration.Identifier.GetLocation()

@@ -53,10 +53,19 @@ internal static class Names
     public const string Sequence = "global::System.Buffers.ReadOnlySequence<byte>";
 
     /// <summary>Attributes that make a method a function.</summary>
-    public static readonly string[] Starts = [Function, Http, Rpc, Kv, Queue, OnDeadLetter, Timer];
+    public static readonly string[] TriggerAttributes =
+    [
+        Function,
+        Http,
+        Rpc,
+        Kv,
+        Queue,
+        OnDeadLetter,
+        Timer,
+    ];
 
     /// <summary>Attributes that are valid only on functions.</summary>
-    public static readonly string[] Uses =
+    public static readonly string[] SettingAttributes =
     [
         Reads,
         ReadsEntity,
@@ -103,7 +112,7 @@ internal static class Names
     /// <summary>
     /// Returns the location of an attribute, or of its symbol if the attribute has none.
     /// </summary>
-    public static Location? PlaceOf(AttributeData attribute, ISymbol symbol) =>
+    public static Location? LocationOf(AttributeData attribute, ISymbol symbol) =>
         attribute.ApplicationSyntaxReference is { } reference
             ? reference.SyntaxTree.GetLocation(reference.Span)
             : symbol.Locations.FirstOrDefault();

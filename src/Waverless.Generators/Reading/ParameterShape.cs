@@ -10,7 +10,7 @@ internal static class ParameterShape
     /// Returns the reason why a parameter is not supported, as a phrase that completes "the
     /// parameter ...". Null if the parameter is valid.
     /// </summary>
-    public static string? Refuse(IParameterSymbol parameter) =>
+    public static string? Validate(IParameterSymbol parameter) =>
         parameter.RefKind != RefKind.None ? "is ref, out or in; expected a value"
         : parameter.Type.IsRefLikeType
         || parameter.Type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer
@@ -39,7 +39,7 @@ internal static class ParameterShape
             : null;
 
     /// <summary>Returns an expression for the value of an omitted argument.</summary>
-    public static string Substitute(IParameterSymbol parameter)
+    public static string DefaultValueOf(IParameterSymbol parameter)
     {
         var type = Names.Of(parameter.Type);
         if (parameter is not { HasExplicitDefaultValue: true, ExplicitDefaultValue: { } value })

@@ -13,7 +13,7 @@ internal sealed class ParametersReader(
 {
     private readonly RequestArgument _request = RequestArgument.Of(method, findings);
     private readonly List<Argument> _arguments = [];
-    private readonly List<string> _needs = [];
+    private readonly List<string> _requiredServices = [];
     private readonly List<string> _payloads = [];
 
     /// <summary>
@@ -24,13 +24,13 @@ internal sealed class ParametersReader(
     /// <summary>Whether HTTP requests start the function, explicitly or by default.</summary>
     private bool IsHttp =>
         method.Find(Names.Http) is not null
-        || Names.Starts.All(name => name == Names.Function || method.Find(name) is null);
+        || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
 
     public ParametersReadResult Read()
     {
         foreach (var parameter in method.Parameters)
         {
-            if (ParameterShape.Refuse(parameter) is { } why)
+            if (ParameterShape.Validate(parameter) is { } why)
             {
                 Report(Rules.BadParameter, parameter, parameter.Name, why);
             }
@@ -46,7 +46,7 @@ internal sealed class ParametersReader(
             Report(Rules.SeveralPayloads, method, names, method.Name);
         }
 
-        return new ParametersReadResult(_arguments, _needs);
+        return new ParametersReadResult(_arguments, _requiredServices);
     }
 
     private Argument? Read(IParameterSymbol parameter)
@@ -66,7 +66,7 @@ internal sealed class ParametersReader(
 
             if (Names.Of(parameter.Type) == Names.User)
             {
-                _needs.Add(".ReadsUser()");
+                _requiredServices.Add(".ReadsUser()");
             }
 
             return ofContext;
@@ -100,7 +100,7 @@ internal sealed class ParametersReader(
             IsHttp && QueryArgument.CanRead(parameter) && !RequestArgument.IsBody(parameter);
         if (isQueried && (HasSeveralInputs || _request.HasRoute || !IsPayload(parameter)))
         {
-            _needs.Add(".ReadsQuery()");
+            _requiredServices.Add(".ReadsQuery()");
             return QueryArgument.Read(parameter) with
             {
                 Source = $"Query({Names.Literal(parameter.Name)}",
@@ -139,15 +139,15 @@ internal sealed class ParametersReader(
     /// <summary>Returns whether the payload can be read as the type of a parameter.</summary>
     private bool IsPayload(IParameterSymbol parameter) =>
         PlainPayload.Read(parameter) is not null
-        || json.Knows(parameter.Type)
-        || json.Knows(ParameterShape.Underlying(parameter.Type) ?? parameter.Type);
+        || json.Contains(parameter.Type)
+        || json.Contains(ParameterShape.Underlying(parameter.Type) ?? parameter.Type);
 
     private Argument Service(IParameterSymbol parameter)
     {
         var service = ServiceArgument.Read(parameter, "context.Services");
-        if (service.Need is { } need)
+        if (service.Requirement is { } need)
         {
-            _needs.Add(need);
+            _requiredServices.Add(need);
         }
 
         return new Argument(Names.Of(parameter.Type), service.Value);
@@ -162,7 +162,7 @@ internal sealed class ParametersReader(
             return null;
         }
 
-        _needs.Add(need);
+        _requiredServices.Add(need);
         return placeholders.Contains(parameter.Name) && Part(parameter) is { } part
             ? value with
             {
@@ -215,10 +215,10 @@ internal sealed class ParametersReader(
 
 /// <summary>The result of reading the parameters of a method.</summary>
 /// <param name="Arguments">Arguments of the call, in order.</param>
-/// <param name="Needs">Services that must be registered.</param>
+/// <param name="RequiredServices">Services that must be registered.</param>
 internal sealed record ParametersReadResult(
     IReadOnlyList<Argument> Arguments,
-    IReadOnlyList<string> Needs
+    IReadOnlyList<string> RequiredServices
 );
 
 /// <summary>Reads parameters that receive the payload as JSON.</summary>
@@ -228,11 +228,11 @@ internal static class JsonPayload
     {
         // For a parameter of a nullable value type, the JSON context only has to contain the
         // underlying type. An empty payload is read as null.
-        var type = json.Knows(parameter.Type)
+        var type = json.Contains(parameter.Type)
             ? parameter.Type
             : ParameterShape.Underlying(parameter.Type)!;
         var read =
-            ParameterShape.AcceptsNull(parameter.Type) && json.Knows(parameter.Type)
+            ParameterShape.AcceptsNull(parameter.Type) && json.Contains(parameter.Type)
                 ? "ReadJsonAsync"
                 : "ReadNeededJsonAsync";
         var value = $"await {PlainPayload.Payloads}.{read}(context, {json.Metadata(type)})";

@@ -39,7 +39,7 @@ internal static class PartArgument
         }
 
         var found = $"{Keys}.TryGetKeyPart<{part}>(context, {name}, out var part_{parameter.Name})";
-        var substitute = ParameterShape.Substitute(parameter);
+        var substitute = ParameterShape.DefaultValueOf(parameter);
         return new Argument(whole, $"{found} ? part_{parameter.Name} : {substitute}");
     }
 

@@ -20,7 +20,7 @@ internal sealed class PlaceholderNames
             var text = trigger.ConstructorArguments.FirstOrDefault().Value as string ?? "";
             if (Check(text, out var names) is { } reason)
             {
-                var place = Names.PlaceOf(trigger, method);
+                var place = Names.LocationOf(trigger, method);
                 findings.Add(Finding.At(Rules.BadPattern, place, text, reason));
             }
 
@@ -49,7 +49,7 @@ internal sealed class PlaceholderNames
     /// Reports each placeholder for which the method has no parameter of the same name. Such a
     /// placeholder is probably misspelled.
     /// </summary>
-    public void FindUnbound(IMethodSymbol method, List<Finding> findings)
+    public void ReportUnbound(IMethodSymbol method, List<Finding> findings)
     {
         foreach (var (trigger, names) in _patterns)
         {
@@ -57,7 +57,7 @@ internal sealed class PlaceholderNames
             {
                 if (!method.Parameters.Any(parameter => parameter.Name == name))
                 {
-                    var place = Names.PlaceOf(trigger, method);
+                    var place = Names.LocationOf(trigger, method);
                     findings.Add(Finding.At(Rules.UnboundPlaceholder, place, name, method.Name));
                 }
             }

@@ -48,7 +48,7 @@ internal static class PlainPayload
         return ParameterShape.IsOptional(parameter)
             ? new Argument(
                 type,
-                $"({Bytes}).IsEmpty ? {ParameterShape.Substitute(parameter)} : {value}",
+                $"({Bytes}).IsEmpty ? {ParameterShape.DefaultValueOf(parameter)} : {value}",
                 IsAwaited: true
             )
             : new Argument(type, value, IsAwaited: true);

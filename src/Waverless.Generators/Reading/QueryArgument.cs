@@ -25,7 +25,7 @@ internal static class QueryArgument
     {
         var type = Names.Of(parameter.Type);
         return ParameterShape.IsOptional(parameter)
-            ? OrElse(parameter, new Argument(type, ParameterShape.Substitute(parameter)))
+            ? OrElse(parameter, new Argument(type, ParameterShape.DefaultValueOf(parameter)))
             : new Argument(type, $"{Query}.GetQuery{Call(parameter)})");
     }
 

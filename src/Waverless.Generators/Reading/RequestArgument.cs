@@ -11,7 +11,7 @@ namespace Waverless.Generators.Reading;
 internal sealed class RequestArgument
 {
     private const string Attributes = "Microsoft.AspNetCore.Mvc.From";
-    private const string End = "Attribute";
+    private const string AttributeSuffix = "Attribute";
     private const string Part = "global::Waverless.Runtime.RequestPart";
     private const string Values = "global::Waverless.Runtime.FunctionContextRequestExtensions";
 
@@ -33,7 +33,7 @@ internal sealed class RequestArgument
         var all = new RequestArgument(hasRoute: true);
         if (RouteSyntax.Read(route, out var names) is { } why)
         {
-            findings.Add(Finding.At(Rules.BadRoute, Names.PlaceOf(trigger, method), route, why));
+            findings.Add(Finding.At(Rules.BadRoute, Names.LocationOf(trigger, method), route, why));
         }
 
         all._names.AddRange(names);
@@ -74,7 +74,7 @@ internal sealed class RequestArgument
         var source = SourceOf(parameter) ?? "Route";
         var name = NameOf(parameter);
         need = source == "Header" ? $".ReadsHeader({Names.Literal(name)})" : ".ReadsQuery()";
-        why = Refuse(parameter, source, name, isHttp);
+        why = Validate(parameter, source, name, isHttp);
         if (why is not null)
         {
             return null;
@@ -90,7 +90,7 @@ internal sealed class RequestArgument
         }
 
         var local = $"value_{parameter.Name}";
-        var substitute = ParameterShape.Substitute(parameter);
+        var substitute = ParameterShape.DefaultValueOf(parameter);
         return new Argument(
             type,
             $"{Values}.TryGetRequest{call}, out var {local}) ? {local} : {substitute}"
@@ -105,7 +105,7 @@ internal sealed class RequestArgument
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";
 
-    private string? Refuse(IParameterSymbol parameter, string source, string name, bool isHttp) =>
+    private string? Validate(IParameterSymbol parameter, string source, string name, bool isHttp) =>
         source is not ("Route" or "Query" or "Header")
             ? $"is marked [From{source}], which functions do not support; expected [FromRoute], "
                 + "[FromQuery], [FromHeader], [FromBody] or [FromServices]"
@@ -131,7 +131,10 @@ internal sealed class RequestArgument
     private static string? SourceOf(IParameterSymbol parameter)
     {
         var name = AttributeOf(parameter)?.AttributeClass?.ToDisplayString();
-        return name?.Substring(Attributes.Length, name.Length - Attributes.Length - End.Length);
+        return name?.Substring(
+            Attributes.Length,
+            name.Length - Attributes.Length - AttributeSuffix.Length
+        );
     }
 
     private static AttributeData? AttributeOf(IParameterSymbol parameter) =>
@@ -140,6 +143,6 @@ internal sealed class RequestArgument
             .FirstOrDefault(attribute =>
                 attribute.AttributeClass?.ToDisplayString() is { } name
                 && name.StartsWith(Attributes, StringComparison.Ordinal)
-                && name.EndsWith(End, StringComparison.Ordinal)
+                && name.EndsWith(AttributeSuffix, StringComparison.Ordinal)
             );
 }

@@ -5,10 +5,10 @@ namespace Waverless.Generators.Reading;
 
 /// <summary>An argument that comes from the service provider.</summary>
 /// <param name="Value">Expression that resolves the service.</param>
-/// <param name="Need">
+/// <param name="Requirement">
 /// Builder call that declares the service as required. Null if it is optional.
 /// </param>
-internal sealed record ServiceArgument(string Value, string? Need)
+internal sealed record ServiceArgument(string Value, string? Requirement)
 {
     private const string Plain =
         "global::Microsoft.Extensions.DependencyInjection.ServiceProviderServiceExtensions";
@@ -43,7 +43,7 @@ internal sealed record ServiceArgument(string Value, string? Need)
         var hasSubstitute =
             parameter is { HasExplicitDefaultValue: true, ExplicitDefaultValue: not null };
         return new(
-            hasSubstitute ? $"{found} ?? {ParameterShape.Substitute(parameter)}" : found,
+            hasSubstitute ? $"{found} ?? {ParameterShape.DefaultValueOf(parameter)}" : found,
             null
         );
     }

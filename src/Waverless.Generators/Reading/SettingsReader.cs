@@ -34,7 +34,7 @@ internal static class SettingsReader
             Names.ReadsEntity => [$".Reads<{EntityOf(attribute)}>()"],
             Names.WritesEntity => [$".Writes<{EntityOf(attribute)}>()"],
             Names.Function => attribute
-                .NamedArguments.Select(argument => Bound(argument.Key, argument.Value))
+                .NamedArguments.Select(argument => SettingCall(argument.Key, argument.Value))
                 .OfType<string>(),
             Names.Http => Verbs(attribute),
             Names.Rpc => [".Rpc()"],
@@ -62,7 +62,7 @@ internal static class SettingsReader
         {
             if (PlaceholderNames.Check(pattern, out _) is { } reason)
             {
-                var place = Names.PlaceOf(attribute, method);
+                var place = Names.LocationOf(attribute, method);
                 findings.Add(Finding.At(Rules.BadPattern, place, pattern, reason));
             }
 
@@ -87,7 +87,7 @@ internal static class SettingsReader
         return KeyTriggers[index >= 0 && index < KeyTriggers.Length ? index : 0];
     }
 
-    private static string? Bound(string name, TypedConstant value) =>
+    private static string? SettingCall(string name, TypedConstant value) =>
         name switch
         {
             "FormerNames" when !value.IsNull => $".FormerNames({Literals(value.Values)})",

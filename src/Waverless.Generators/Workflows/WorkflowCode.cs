@@ -11,16 +11,16 @@ namespace Waverless.Generators.Workflows;
 /// </remarks>
 internal sealed class WorkflowCode
 {
-    private static readonly SymbolEqualityComparer Same = SymbolEqualityComparer.Default;
+    private static readonly SymbolEqualityComparer Comparer = SymbolEqualityComparer.Default;
 
-    private readonly Dictionary<ISymbol, List<IOperation>> _operations = new(Same);
-    private readonly Dictionary<ISymbol, List<ISymbol>> _runs = new(Same);
-    private readonly Dictionary<ISymbol, IOperation> _initializers = new(Same);
+    private readonly Dictionary<ISymbol, List<IOperation>> _operations = new(Comparer);
+    private readonly Dictionary<ISymbol, List<ISymbol>> _callees = new(Comparer);
+    private readonly Dictionary<ISymbol, IOperation> _initializers = new(Comparer);
     private readonly Dictionary<IOperation, ISymbol> _groupCallers = [];
-    private readonly HashSet<ISymbol> _steps = new(Same);
+    private readonly HashSet<ISymbol> _steps = new(Comparer);
 
     // Maps workflow code to the name of its workflow context variable, which diagnostics quote.
-    private readonly Dictionary<ISymbol, string> _workflows = new(Same);
+    private readonly Dictionary<ISymbol, string> _workflows = new(Comparer);
 
     public WorkflowCode(IEnumerable<(ISymbol Owner, IOperation Body)> members)
     {
@@ -92,7 +92,7 @@ internal sealed class WorkflowCode
         _operations.TryGetValue(function, out var operations) ? operations : [];
 
     private List<ISymbol> CalleesOf(ISymbol node) =>
-        _runs.TryGetValue(node, out var callees) ? callees : [];
+        _callees.TryGetValue(node, out var callees) ? callees : [];
 
     /// <summary>
     /// Returns the name of a function's workflow context, or null if the function has none. The
@@ -171,7 +171,7 @@ internal sealed class WorkflowCode
                     Follow(function, variable, variable.Local);
                     break;
                 case IInvocationOperation call:
-                    Add(_runs, function, call.TargetMethod.OriginalDefinition);
+                    Add(_callees, function, call.TargetMethod.OriginalDefinition);
                     break;
                 case IVariableDeclaratorOperation { Initializer: { } initializer } declared:
                     _initializers[declared.Symbol] = initializer.Value;
@@ -213,7 +213,7 @@ internal sealed class WorkflowCode
         }
         else if (CallerOf(function, use) is { } caller)
         {
-            Add(_runs, caller, target);
+            Add(_callees, caller, target);
             if (value is IMethodReferenceOperation)
             {
                 _groupCallers[value] = caller;

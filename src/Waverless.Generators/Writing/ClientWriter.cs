@@ -23,7 +23,7 @@ internal static class ClientWriter
         code.Line(
                 $"/// <summary>Calls the functions of <see cref=\"{client.Functions}\"/>.</summary>"
             )
-            .Mark()
+            .MarkGenerated()
             .Open($"partial class {client.Name}")
             .Line($"private readonly {Caller} _caller;")
             .Line()

@@ -6,7 +6,7 @@ namespace Waverless.Generators.Writing;
 /// <summary>Writes the generated part of an entity.</summary>
 internal static class EntityWriter
 {
-    private const string Space = "global::Waverless.Entities";
+    private const string Namespace = "global::Waverless.Entities";
     private const string Metadata = "global::System.Text.Json.Serialization.Metadata.JsonTypeInfo";
 
     public static string Write(EntityModel entity)
@@ -17,7 +17,7 @@ internal static class EntityWriter
             code.Open($"namespace {entity.Namespace}");
         }
 
-        code.Open($"partial {entity.Keyword} {entity.Name} : {Space}.IEntity<{entity.Type}>");
+        code.Open($"partial {entity.Keyword} {entity.Name} : {Namespace}.IEntity<{entity.Type}>");
         WriteType(code, entity);
         code.Line();
         WriteKey(code, entity);
@@ -35,7 +35,7 @@ internal static class EntityWriter
     private static void WriteType(CodeText code, EntityModel entity)
     {
         code.Line(
-                $"static {Space}.EntityType<{entity.Type}> {Space}.IEntity<{entity.Type}>.Entity "
+                $"static {Namespace}.EntityType<{entity.Type}> {Namespace}.IEntity<{entity.Type}>.Entity "
                     + "{ get; } = new("
             )
             .Indent(1)
@@ -57,7 +57,7 @@ internal static class EntityWriter
         {
             var names = string.Join(", ", index.Select(Names.Literal));
             var values = string.Concat(index.Select(name => $".Value(entity.@{name})"));
-            code.Line($", new {Space}.EntityIndex<{entity.Type}>(")
+            code.Line($", new {Namespace}.EntityIndex<{entity.Type}>(")
                 .Line($"    new string[] {{ {names} }}, static (entity, key) => key{values})");
         }
 
@@ -75,7 +75,7 @@ internal static class EntityWriter
             values.Skip(json.Arguments).Select(value => $"@{value.Name} = {value.Code}")
         );
         var initializer = others.Length == 0 ? "" : $" {{ {others} }}";
-        code.Line($"new {Space}.EntityJson<{entity.Type}>(")
+        code.Line($"new {Namespace}.EntityJson<{entity.Type}>(")
             .Line($"    static values => new {entity.Type}({arguments}){initializer})");
         foreach (var converters in json.Values.Select(value => value.Converters).Distinct())
         {
@@ -86,7 +86,7 @@ internal static class EntityWriter
         {
             code.Line(
                 $"    .Property<{value.Type}>({Names.Literal(value.Name)}, static entity => "
-                    + $"entity.@{value.Name}, {value.Missing})"
+                    + $"entity.@{value.Name}, {value.DefaultValue})"
             );
         }
 
@@ -99,12 +99,12 @@ internal static class EntityWriter
             .Key.Where(piece => piece.Type is not null)
             .Select(piece => $"{piece.Type} {ParameterOf(piece.Text)}");
         code.Line($"/// <summary>Returns the key of a {entity.Name}.</summary>")
-            .Mark()
+            .MarkGenerated()
             .Line(
-                $"public static {Space}.EntityKey<{entity.Type}> KeyOf("
+                $"public static {Namespace}.EntityKey<{entity.Type}> KeyOf("
                     + $"{string.Join(", ", parameters)}) =>"
             )
-            .Line($"    new {Space}.Keys.EntityKeyWriter()");
+            .Line($"    new {Namespace}.Keys.EntityKeyWriter()");
         foreach (var piece in entity.Key)
         {
             code.Line(
@@ -120,11 +120,11 @@ internal static class EntityWriter
     private static void WriteFields(CodeText code, EntityModel entity)
     {
         code.Line($"/// <summary>Indexed properties of {entity.Name}, for queries.</summary>")
-            .Mark()
+            .MarkGenerated()
             .Open("public static class By");
         foreach (var property in entity.Properties)
         {
-            var type = $"{Space}.EntityField<{entity.Type}, {property.Type}>";
+            var type = $"{Namespace}.EntityField<{entity.Type}, {property.Type}>";
             if (!property.IsIndexed)
             {
                 var hint =

@@ -37,9 +37,9 @@ internal static class MethodWriter
         }
 
         var call = $"{Target(code, set, function)}.@{function.Method}({string.Join(", ", names)})";
-        call = function.Answer.IsAwaited ? $"await {call}" : call;
-        var result = function.Answer.Result ?? $"{Result}.Completed()";
-        code.Line(function.Answer.Result is null ? $"{call};" : $"var answer = {call};")
+        call = function.Response.IsAwaited ? $"await {call}" : call;
+        var result = function.Response.Result ?? $"{Result}.Completed()";
+        code.Line(function.Response.Result is null ? $"{call};" : $"var answer = {call};")
             .Line(function.IsAsync ? $"return {result};" : $"return new {Task}({result});")
             .Close();
     }

@@ -22,7 +22,7 @@ internal static class SetWriter
             .Line();
 
     /// <summary>Adds attributes that exclude generated code from analysis and coverage.</summary>
-    public static CodeText Mark(this CodeText code) =>
+    public static CodeText MarkGenerated(this CodeText code) =>
         code.Line(
                 "[global::System.CodeDom.Compiler.GeneratedCode(\"Waverless.Generators\", \"1.0\")]"
             )
@@ -37,7 +37,7 @@ internal static class SetWriter
         }
 
         code.Line($"/// <summary>Adds the functions of <see cref=\"{set.Type}\"/>.</summary>")
-            .Mark()
+            .MarkGenerated()
             .Open($"internal static class {set.GeneratedName}");
         WriteJson(code, set);
         WriteAdd(code, set);

@@ -17,7 +17,7 @@ internal sealed class AppInstaller(
     AppProblems problems
 ) : IDisposable
 {
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _installLock = new(1, 1);
 
     /// <summary>
     /// Deploys a package to this node or, in a cluster, to all nodes. A rejected package changes
@@ -34,7 +34,7 @@ internal sealed class AppInstaller(
     {
         if (node.Cluster?.Deployer is not { } cluster)
         {
-            await InstallTriedAsync(package, ct);
+            await LoadAndInstallAsync(package, ct);
             return;
         }
 
@@ -63,9 +63,9 @@ internal sealed class AppInstaller(
     /// <exception cref="IOException">
     /// The disk is full or has failed. The installed version has not changed.
     /// </exception>
-    public async Task<DeployedApp> InstallHereAsync(AppPackage package, CancellationToken ct)
+    public async Task<DeployedApp> InstallLocalAsync(AppPackage package, CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _installLock.WaitAsync(ct);
         try
         {
             var deployed = await InstallAsync(package, folders.Packages, ct);
@@ -74,7 +74,7 @@ internal sealed class AppInstaller(
         }
         finally
         {
-            _turn.Release();
+            _installLock.Release();
         }
     }
 
@@ -84,9 +84,9 @@ internal sealed class AppInstaller(
     /// <exception cref="AppRejectedException">
     /// This node cannot run the host's version. The installed version has not changed.
     /// </exception>
-    public async Task ReturnToOwnAsync(AppPackage own, CancellationToken ct)
+    public async Task RevertToBuiltInAsync(AppPackage own, CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _installLock.WaitAsync(ct);
         try
         {
             await DeployAsync(own, ct);
@@ -95,7 +95,7 @@ internal sealed class AppInstaller(
         }
         finally
         {
-            _turn.Release();
+            _installLock.Release();
         }
     }
 
@@ -103,35 +103,35 @@ internal sealed class AppInstaller(
     /// Installs a package. Loads the package before taking the installation lock, so that a slow load
     /// does not delay the installation of other apps.
     /// </summary>
-    private async Task InstallTriedAsync(AppPackage package, CancellationToken ct)
+    private async Task LoadAndInstallAsync(AppPackage package, CancellationToken ct)
     {
         try
         {
-            await node.Deployer.TryAsync(folders.Files.Provide(package), mustStart: true, ct);
-            await InstallHereAsync(package, ct);
+            await node.Deployer.ValidateAsync(folders.Files.Provide(package), mustStart: true, ct);
+            await InstallLocalAsync(package, ct);
         }
         catch
         {
-            node.Deployer.Forget(package.Manifest.Name);
+            node.Deployer.DiscardValidated(package.Manifest.Name);
             throw;
         }
     }
 
     /// <summary>Runs an operation while no installation is in progress.</summary>
-    public async Task<T> BetweenInstallsAsync<T>(Func<Task<T>> work, CancellationToken ct)
+    public async Task<T> RunExclusiveAsync<T>(Func<Task<T>> work, CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _installLock.WaitAsync(ct);
         try
         {
             return await work();
         }
         finally
         {
-            _turn.Release();
+            _installLock.Release();
         }
     }
 
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _installLock.Dispose();
 
     /// <summary>Installs a package. The caller must hold the installation lock.</summary>
     /// <remarks>
@@ -147,7 +147,7 @@ internal sealed class AppInstaller(
         // If the node has no data folder, reading this property creates a temporary one.
         _ = folders.Root;
         await packages.StoreAsync(package, ct);
-        Failpoints.Pass(Failpoint.PackageStored);
+        Failpoints.Hit(Failpoint.PackageStored);
         DeployedApp deployed;
         try
         {
@@ -159,8 +159,8 @@ internal sealed class AppInstaller(
             throw;
         }
 
-        await packages.SwitchAsync(package, startup.OwnHashOf(package.Manifest.Name));
-        Failpoints.Pass(Failpoint.CatalogSwitched);
+        await packages.SwitchAsync(package, startup.BuiltInHashOf(package.Manifest.Name));
+        Failpoints.Hit(Failpoint.CatalogSwitched);
         return deployed;
     }
 

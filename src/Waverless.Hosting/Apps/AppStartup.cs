@@ -19,23 +19,23 @@ internal sealed class AppStartup(
     ILogger<AppStartup> logger
 )
 {
-    private readonly Dictionary<string, AppPackage> _own = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AppPackage> _builtIn = new(StringComparer.Ordinal);
 
     /// <summary>Root folder of the node's files.</summary>
     public string DataFolder => folders.Root;
 
     /// <summary>
-    /// Returns the content hash of the package that <see cref="OwnOf"/> returns. Null if the host does
+    /// Returns the content hash of the package that <see cref="BuiltInOf"/> returns. Null if the host does
     /// not provide the app.
     /// </summary>
-    public string? OwnHashOf(string app) =>
-        _own.TryGetValue(app, out var package) ? package.ContentHash : null;
+    public string? BuiltInHashOf(string app) =>
+        _builtIn.TryGetValue(app, out var package) ? package.ContentHash : null;
 
     /// <summary>
     /// Returns an app's package as the host's code or folders provide it, ignoring uploads. Null if
     /// the host does not provide the app.
     /// </summary>
-    public AppPackage? OwnOf(string app) => _own.GetValueOrDefault(app);
+    public AppPackage? BuiltInOf(string app) => _builtIn.GetValueOrDefault(app);
 
     /// <summary>
     /// Deploys all apps. If an uploaded version is rejected, the rejection is logged and the host's
@@ -47,17 +47,20 @@ internal sealed class AppStartup(
     /// </exception>
     public async Task<int> DeployAsync(AppDeployer deployer, CancellationToken ct)
     {
-        FindOwn();
+        FindBuiltIn();
         var uploaded = FindUploaded();
         var rejections = new List<AppRejectedException>();
         var count = 0;
-        foreach (var app in _own.Keys.Union(uploaded.Keys).Order(StringComparer.Ordinal))
+        foreach (var app in _builtIn.Keys.Union(uploaded.Keys).Order(StringComparer.Ordinal))
         {
-            if (uploaded.TryGetValue(app, out var upload) && await RunsAsync(deployer, upload, ct))
+            if (
+                uploaded.TryGetValue(app, out var upload)
+                && await TryDeployUploadAsync(deployer, upload, ct)
+            )
             {
                 count++;
             }
-            else if (_own.TryGetValue(app, out var own))
+            else if (_builtIn.TryGetValue(app, out var own))
             {
                 count++;
                 if (await TryDeployAsync(deployer, own, ct) is { } rejection)
@@ -91,7 +94,7 @@ internal sealed class AppStartup(
         );
     }
 
-    private async Task<bool> RunsAsync(
+    private async Task<bool> TryDeployUploadAsync(
         AppDeployer deployer,
         AppPackage upload,
         CancellationToken ct
@@ -125,7 +128,7 @@ internal sealed class AppStartup(
         }
     }
 
-    private void FindOwn()
+    private void FindBuiltIn()
     {
         var paths = sources.Paths.Select(path => Path.GetFullPath(path, contentRoot)).Distinct();
         var packages = ManagedApps
@@ -133,7 +136,7 @@ internal sealed class AppStartup(
             .Concat(paths.SelectMany(FindIn));
         foreach (var package in packages)
         {
-            if (!_own.TryAdd(package.Manifest.Name, package))
+            if (!_builtIn.TryAdd(package.Manifest.Name, package))
             {
                 throw new AppRejectedException(
                     package.Manifest.Name,
@@ -163,16 +166,16 @@ internal sealed class AppStartup(
     /// Returns whether a content hash belongs to the host's own version of an app. A null hash
     /// matches if the host does not provide the app.
     /// </summary>
-    private bool IsOwn(string app, string? hash) =>
-        OwnHashOf(app) == hash
-        || (hash is not null && _own.GetValueOrDefault(app)?.FormerHash == hash);
+    private bool IsBuiltIn(string app, string? hash) =>
+        BuiltInHashOf(app) == hash
+        || (hash is not null && _builtIn.GetValueOrDefault(app)?.FormerHash == hash);
 
     private Dictionary<string, AppPackage> FindUploaded()
     {
         var found = new Dictionary<string, AppPackage>(StringComparer.Ordinal);
         foreach (var (package, replacedHash) in folders.Packages.Load())
         {
-            if (IsOwn(package.Manifest.Name, replacedHash))
+            if (IsBuiltIn(package.Manifest.Name, replacedHash))
             {
                 found.Add(package.Manifest.Name, package);
             }

@@ -47,7 +47,7 @@ internal sealed class AppVersions(
                     : folders.Packages.UploadedAt(app, version.Hash!)
             ))
             .ToList();
-        foreach (var hash in new[] { active, startup.OwnHashOf(app) }.OfType<string>())
+        foreach (var hash in new[] { active, startup.BuiltInHashOf(app) }.OfType<string>())
         {
             // A version that is defined by the host is not in the package folder and must be added here.
             if (versions.All(version => version.Hash != hash))
@@ -88,9 +88,9 @@ internal sealed class AppVersions(
             return;
         }
 
-        if (startup.OwnOf(app) is { } own && own.ContentHash == version.Hash)
+        if (startup.BuiltInOf(app) is { } own && own.ContentHash == version.Hash)
         {
-            await installer.ReturnToOwnAsync(own, ct);
+            await installer.RevertToBuiltInAsync(own, ct);
             return;
         }
 

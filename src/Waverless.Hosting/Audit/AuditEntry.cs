@@ -1,14 +1,14 @@
 namespace Waverless.Hosting.Audit;
 
 /// <summary>One request to the management API, as recorded in the audit log.</summary>
-/// <param name="Who">Name of the API key or user that sent the request.</param>
-/// <param name="From">IP address of the client.</param>
+/// <param name="Actor">Name of the API key or user that sent the request.</param>
+/// <param name="ClientAddress">IP address of the client.</param>
 /// <param name="Action">HTTP method and route.</param>
 /// <param name="Target">Resource that the request addressed.</param>
 /// <param name="Status">HTTP status code of the response.</param>
 internal sealed record AuditEntry(
-    string Who,
-    string From,
+    string Actor,
+    string ClientAddress,
     string Action,
     string Target,
     int Status

@@ -45,7 +45,7 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                Log.AuditFailed(logger, failure, entry.Who, entry.Action, entry.Target);
+                Log.AuditFailed(logger, failure, entry.Actor, entry.Action, entry.Target);
             }
         }
     }
@@ -105,12 +105,12 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
         var now = time.GetUtcNow();
         _count++;
         var target = entry.Target;
-        var json = ViewAnswer.Of(json =>
+        var json = ViewResponse.Of(json =>
         {
             json.WriteString(Id, $"{now.ToUnixTimeMilliseconds():D14}-{_count:D8}");
-            json.WriteString("time", NodeFacts.Utc(now));
-            json.WriteString("who", entry.Who);
-            json.WriteString("from", entry.From);
+            json.WriteString("time", NodeDetails.Utc(now));
+            json.WriteString("who", entry.Actor);
+            json.WriteString("from", entry.ClientAddress);
             json.WriteString("action", entry.Action);
             json.WriteString("target", target[..Math.Min(target.Length, TargetCharsMax)]);
             json.WriteNumber("status", entry.Status);

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Waverless.Hosting.Checks;
 
 /// <summary>Status of a finding about a node or its machine.</summary>
-internal enum Standing
+internal enum FindingStatus
 {
     /// <summary>The checked item works as expected.</summary>
     Ok,
@@ -20,14 +20,14 @@ internal enum Standing
 
 /// <summary>One finding of the checks that <c>waverless doctor</c> runs.</summary>
 /// <param name="Name">Name of the checked item.</param>
-/// <param name="Standing">Status of the checked item.</param>
-/// <param name="Found">Description of the observed state.</param>
-internal sealed record Finding(string Name, Standing Standing, string Found)
+/// <param name="Status">Status of the checked item.</param>
+/// <param name="Description">Description of the observed state.</param>
+internal sealed record Finding(string Name, FindingStatus Status, string Description)
 {
     /// <summary>
-    /// Consequence of the finding. Null if <see cref="Found"/> already explains it.
+    /// Consequence of the finding. Null if <see cref="Description"/> already explains it.
     /// </summary>
-    public string? Means { get; init; }
+    public string? Impact { get; init; }
 
     /// <summary>Suggested fix. Null if none is needed.</summary>
     public string? Fix { get; init; }
@@ -35,11 +35,11 @@ internal sealed record Finding(string Name, Standing Standing, string Found)
     public void Write(Utf8JsonWriter json)
     {
         json.WriteString("name", Name);
-        json.WriteString("status", Standing.ToString().ToLowerInvariant());
-        json.WriteString("found", Found);
-        if (Means is not null)
+        json.WriteString("status", Status.ToString().ToLowerInvariant());
+        json.WriteString("found", Description);
+        if (Impact is not null)
         {
-            json.WriteString("means", Means);
+            json.WriteString("means", Impact);
         }
 
         if (Fix is not null)

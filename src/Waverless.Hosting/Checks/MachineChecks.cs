@@ -7,69 +7,69 @@ using Waverless.Processes.Starting;
 namespace Waverless.Hosting.Checks;
 
 /// <summary>Checks the machine that the node runs on: .NET runtime, QUIC, CRIU and disk.</summary>
-internal sealed class MachineChecks(NodeFolders folders, NodeFacts facts, TimeProvider time)
+internal sealed class MachineChecks(NodeFolders folders, NodeDetails facts, TimeProvider time)
 {
     private const int FlushesMeasured = 5;
     private const double DiskShareMin = 0.05;
     private static readonly TimeSpan SlowFlush = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Version of .NET that this build was compiled with.</summary>
-    private static readonly string? Built = typeof(MachineChecks)
+    private static readonly string? BuildRuntime = typeof(MachineChecks)
         .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .FirstOrDefault(metadata => metadata.Key == "RuntimeVersion")
         ?.Value;
 
-    public IEnumerable<Finding> Find()
+    public IEnumerable<Finding> RunAll()
     {
-        yield return Runtime();
-        yield return Quic();
-        yield return Criu();
-        yield return Flush(folders.Root, time);
+        yield return CheckRuntime();
+        yield return CheckQuic();
+        yield return CheckCriu();
+        yield return CheckFlush(folders.Root, time);
         if (facts.Disk is { } disk)
         {
-            yield return Space(disk.Free, disk.All);
+            yield return CheckDiskSpace(disk.Free, disk.All);
         }
     }
 
-    public static Finding Runtime() => Runtime(Environment.Version, Built);
+    public static Finding CheckRuntime() => CheckRuntime(Environment.Version, BuildRuntime);
 
-    public static Finding Runtime(Version runs, string? built) =>
+    public static Finding CheckRuntime(Version runs, string? built) =>
         Version.TryParse(built, out var expected) && runs < expected
-            ? new Finding("runtime", Standing.Warning, $".NET {runs}")
+            ? new Finding("runtime", FindingStatus.Warning, $".NET {runs}")
             {
-                Means =
+                Impact =
                     $"Waverless was built with .NET {expected}. The older runtime lacks later "
                     + "security fixes.",
                 Fix = "Update the .NET runtime.",
             }
-            : new Finding("runtime", Standing.Ok, $".NET {runs}");
+            : new Finding("runtime", FindingStatus.Ok, $".NET {runs}");
 
-    public static Finding Space(long free, long all)
+    public static Finding CheckDiskSpace(long free, long all)
     {
         var found = string.Create(
             CultureInfo.InvariantCulture,
             $"{free / 1e9:0.0} GB free of {all / 1e9:0.0} GB"
         );
         return free >= all * DiskShareMin
-            ? new Finding("disk space", Standing.Ok, found)
-            : new Finding("disk space", Standing.Warning, found)
+            ? new Finding("disk space", FindingStatus.Ok, found)
+            : new Finding("disk space", FindingStatus.Warning, found)
             {
-                Means = "Writes fail when the disk is full.",
+                Impact = "Writes fail when the disk is full.",
                 Fix = "Free up space on the disk that contains the data folder.",
             };
     }
 
-    public static Finding Quic()
+    public static Finding CheckQuic()
     {
         // The platform analyzer requires these conditions before the use of QuicListener.
         var isThere =
             (OperatingSystem.IsLinux() || OperatingSystem.IsWindows() || OperatingSystem.IsMacOS())
             && QuicListener.IsSupported;
         return isThere
-            ? new Finding("quic", Standing.Ok, "QUIC is available.")
-            : new Finding("quic", Standing.Unavailable, "libmsquic is not installed.")
+            ? new Finding("quic", FindingStatus.Ok, "QUIC is available.")
+            : new Finding("quic", FindingStatus.Unavailable, "libmsquic is not installed.")
             {
-                Means =
+                Impact =
                     "Nodes communicate over TCP with TLS 1.3, which supports the same features.",
                 Fix = "On Linux, install the package libmsquic.",
             };
@@ -78,20 +78,20 @@ internal sealed class MachineChecks(NodeFolders folders, NodeFacts facts, TimePr
     /// <summary>
     /// Searches for CRIU in the same folders as the code that creates checkpoints.
     /// </summary>
-    public static Finding Criu() => Criu(SystemProgram.Find("criu"));
+    public static Finding CheckCriu() => CheckCriu(SystemProgram.Find("criu"));
 
     /// <summary>Reports whether CRIU is installed.</summary>
     /// <param name="program">Full path of the program. Null if it is not installed.</param>
-    internal static Finding Criu(string? program) =>
+    internal static Finding CheckCriu(string? program) =>
         program is not null
-            ? new Finding("criu", Standing.Ok, program)
+            ? new Finding("criu", FindingStatus.Ok, program)
             : new Finding(
                 "criu",
-                Standing.Unavailable,
+                FindingStatus.Unavailable,
                 $"CRIU was not found in {SystemProgram.Folders}."
             )
             {
-                Means =
+                Impact =
                     "Apps that run as processes are started normally, not restored from a "
                     + "checkpoint.",
                 Fix = "On Linux, install the package criu and allow the node to use it.",
@@ -100,7 +100,7 @@ internal sealed class MachineChecks(NodeFolders folders, NodeFacts facts, TimePr
     /// <summary>
     /// Measures how long the disk takes to write and flush a page, as a commit does.
     /// </summary>
-    public static Finding Flush(string folder, TimeProvider time)
+    public static Finding CheckFlush(string folder, TimeProvider time)
     {
         var file = Path.Combine(folder, $"flush-{Path.GetRandomFileName()}");
         try
@@ -128,29 +128,29 @@ internal sealed class MachineChecks(NodeFolders folders, NodeFacts facts, TimePr
             }
 
             times.Sort();
-            return Flushed(times[FlushesMeasured / 2]);
+            return CheckFlushTime(times[FlushesMeasured / 2]);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new Finding("disk flush", Standing.Problem, e.Message)
+            return new Finding("disk flush", FindingStatus.Problem, e.Message)
             {
-                Means = "The node cannot write to the data folder.",
+                Impact = "The node cannot write to the data folder.",
                 Fix = $"Give the node write access to {folder}.",
             };
         }
     }
 
-    public static Finding Flushed(TimeSpan took)
+    public static Finding CheckFlushTime(TimeSpan took)
     {
         var found = string.Create(
             CultureInfo.InvariantCulture,
             $"A flushed write takes {took.TotalMilliseconds:0.00} ms"
         );
         return took < SlowFlush
-            ? new Finding("disk flush", Standing.Ok, found)
-            : new Finding("disk flush", Standing.Warning, found)
+            ? new Finding("disk flush", FindingStatus.Ok, found)
+            : new Finding("disk flush", FindingStatus.Warning, found)
             {
-                Means = "With 'Durability: Disk', each write takes at least this long.",
+                Impact = "With 'Durability: Disk', each write takes at least this long.",
                 Fix = "Put the data folder on a faster disk, or use 'Durability: Process'.",
             };
     }

@@ -20,47 +20,51 @@ internal sealed class NodeChecks(
     TimeProvider time
 )
 {
-    private static readonly TimeSpan ExpirySoon = TimeSpan.FromDays(30);
+    private static readonly TimeSpan ExpiryThreshold = TimeSpan.FromDays(30);
 
-    public IEnumerable<Finding> Find()
+    public IEnumerable<Finding> RunAll()
     {
         yield return store.Problem is { } problem
-            ? new Finding("store", Standing.Problem, problem)
-            : new Finding("store", Standing.Ok, "The store accepts reads and writes.");
+            ? new Finding("store", FindingStatus.Problem, problem)
+            : new Finding("store", FindingStatus.Ok, "The store accepts reads and writes.");
         if (node.Cluster is not null)
         {
-            yield return Data();
+            yield return CheckData();
         }
 
-        yield return Groups();
+        yield return CheckCgroups();
         if (node.Cluster is not null)
         {
             var until = cluster.Identity.Certificate.NotAfter.ToUniversalTime();
-            yield return Certificate(until, time.GetUtcNow());
+            yield return CheckCertificate(until, time.GetUtcNow());
         }
 
-        yield return Configuration();
+        yield return CheckConfiguration();
     }
 
-    public static Finding Certificate(DateTimeOffset until, DateTimeOffset now)
+    public static Finding CheckCertificate(DateTimeOffset until, DateTimeOffset now)
     {
         var found = $"The node's certificate is valid until {until:yyyy-MM-dd}.";
-        return until - now > ExpirySoon
-            ? new Finding("certificate", Standing.Ok, found)
-            : new Finding("certificate", until > now ? Standing.Warning : Standing.Problem, found)
+        return until - now > ExpiryThreshold
+            ? new Finding("certificate", FindingStatus.Ok, found)
+            : new Finding(
+                "certificate",
+                until > now ? FindingStatus.Warning : FindingStatus.Problem,
+                found
+            )
             {
-                Means = "After this date, other nodes reject this node.",
+                Impact = "After this date, other nodes reject this node.",
                 Fix =
                     "Create a new certificate for the node and restart the node "
                     + "(docs/cluster.md).",
             };
     }
 
-    private Finding Data()
+    private Finding CheckData()
     {
-        if (node.Cluster?.DataConcern is { } concern)
+        if (node.Cluster?.DataAlert is { } concern)
         {
-            return new Finding("data", Standing.Problem, concern.Text);
+            return new Finding("data", FindingStatus.Problem, concern.Text);
         }
 
         if (node.Cluster!.Moves?.Copies.Kept is { Count: > 0 } kept)
@@ -68,49 +72,53 @@ internal sealed class NodeChecks(
             var copies = kept.Take(5).Select(copy => $"{copy.Key} (of node {copy.Value})");
             return new Finding(
                 "data",
-                Standing.Warning,
+                FindingStatus.Warning,
                 $"{kept.Count} partition copies contain data that their owners do not have: "
                     + $"{string.Join(", ", copies)}."
             )
             {
-                Means = "This data is neither served nor deleted.",
+                Impact = "This data is neither served nor deleted.",
                 Fix = "Restore the owning node from a backup, or back up this node's data folder.",
             };
         }
 
         return options.Value.AcceptDataLoss
-            ? new Finding("data", Standing.Warning, "'AcceptDataLoss' is set.")
+            ? new Finding("data", FindingStatus.Warning, "'AcceptDataLoss' is set.")
             {
-                Means =
+                Impact =
                     "If the data folder is missing at a later start, the node does not report the loss.",
                 Fix = "Remove the setting. It is meant for a single start.",
             }
-            : new Finding("data", Standing.Ok, "The node has the data that the cluster expects.");
+            : new Finding(
+                "data",
+                FindingStatus.Ok,
+                "The node has the data that the cluster expects."
+            );
     }
 
-    private Finding Groups() =>
-        runtimes.OfType<ProcessFunctionRuntime>().FirstOrDefault()?.Bounds is { } bounds
-            ? new Finding("control groups", Standing.Ok, bounds)
+    private Finding CheckCgroups() =>
+        runtimes.OfType<ProcessFunctionRuntime>().FirstOrDefault()?.LimitsSummary is { } bounds
+            ? new Finding("control groups", FindingStatus.Ok, bounds)
             : new Finding(
                 "control groups",
                 File.Exists("/sys/fs/cgroup/cgroup.controllers")
-                    ? Standing.Ok
-                    : Standing.Unavailable,
+                    ? FindingStatus.Ok
+                    : FindingStatus.Unavailable,
                 "Not checked yet, because no app has run as a process."
             );
 
-    private Finding Configuration()
+    private Finding CheckConfiguration()
     {
         var settings = options.Value;
         return settings.DataFolder is null
-            ? new Finding("configuration", Standing.Warning, "'DataFolder' is not set.")
+            ? new Finding("configuration", FindingStatus.Warning, "'DataFolder' is not set.")
             {
-                Means = "All data is in memory and is lost when the process ends.",
+                Impact = "All data is in memory and is lost when the process ends.",
                 Fix = "Set 'Waverless:DataFolder', unless this is a test.",
             }
             : new Finding(
                 "configuration",
-                Standing.Ok,
+                FindingStatus.Ok,
                 $"Data in {settings.DataFolder}. Commits survive a failure of the "
                     + (
                         settings.Durability == Storage.StorageDurability.Disk

@@ -38,7 +38,7 @@ internal sealed class ClusterSetup(
     public NodeIdentity Identity => _identity!;
 
     /// <summary>IP address that the node listens on.</summary>
-    public IPAddress ListensAt => AddressOf(Self);
+    public IPAddress ListenAddress => AddressOf(Self);
 
     /// <summary>Port on which the node accepts joining nodes.</summary>
     public int JoinPort => options.JoinPort ?? Self.Address.Port + 2;
@@ -85,7 +85,7 @@ internal sealed class ClusterSetup(
             return null;
         }
 
-        if (source is { IsStranger: true, Join: { } join })
+        if (source is { IsJoinPending: true, Join: { } join })
         {
             HostJoin.Join(join, new JoinedFolder(FolderOf(source)), time);
             source = ClusterSource.Read(options, contentRoot)!;
@@ -99,7 +99,7 @@ internal sealed class ClusterSetup(
         {
             HasJoined = source.Join is not null,
             Data = new(options.DataFolder is not null, options.AcceptDataLoss),
-            MovePassed = Pass,
+            OnMoveStep = OnMoveStep,
         };
     }
 
@@ -163,11 +163,11 @@ internal sealed class ClusterSetup(
     /// </exception>
     public string? FindLoki() => ClusterSource.Read(options, contentRoot)?.File.LokiAddress;
 
-    private static void Pass(MoveStep step)
+    private static void OnMoveStep(MoveStep step)
     {
         if (step == MoveStep.ImportFinished)
         {
-            Failpoints.Pass(Failpoint.JoinShardsArrived);
+            Failpoints.Hit(Failpoint.JoinShardsArrived);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
     /// <summary>
     /// Whether the host has not joined the cluster yet and therefore has no list of the other nodes.
     /// </summary>
-    public bool IsStranger { get; init; }
+    public bool IsJoinPending { get; init; }
 
     /// <summary>
     /// Reads the cluster's configuration from the options. Returns null if the host is a single node.
@@ -107,7 +107,7 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
         return new(new ClusterFile([.. nodes, self]), self, contentRoot)
         {
             Join = settings,
-            IsStranger = kept is null,
+            IsJoinPending = kept is null,
         };
     }
 

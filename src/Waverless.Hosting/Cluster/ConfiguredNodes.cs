@@ -61,7 +61,7 @@ internal sealed class ConfiguredNodes
     private YamlMapping Root(IConfigurationSection section, NodeId id)
     {
         var node = new YamlEntry(Scalar($"{id}", section), Mapping(section, Value));
-        var nodes = new YamlMapping([node], Place(section), 0);
+        var nodes = new YamlMapping([node], RegisterPath(section), 0);
         return new YamlMapping([new YamlEntry(Scalar("nodes", section), nodes)], nodes.Line, 0);
     }
 
@@ -79,7 +79,7 @@ internal sealed class ConfiguredNodes
                         read(child)
                     )),
             ],
-            Place(section),
+            RegisterPath(section),
             0
         );
 
@@ -94,16 +94,16 @@ internal sealed class ConfiguredNodes
         return children.All(child => IndexOf(child) is not null)
             ? new YamlSequence(
                 [.. children.OrderBy(IndexOf).Select(item => Scalar(item.Value ?? "", item))],
-                Place(section),
+                RegisterPath(section),
                 0
             )
             : Mapping(section, Value);
     }
 
     private YamlScalar Scalar(string value, IConfigurationSection section) =>
-        new(value, Plain: true, Place(section), 0);
+        new(value, IsPlain: true, RegisterPath(section), 0);
 
-    private int Place(IConfigurationSection section)
+    private int RegisterPath(IConfigurationSection section)
     {
         _paths.Add(section.Path);
         return _paths.Count - 1;

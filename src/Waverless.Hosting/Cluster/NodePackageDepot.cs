@@ -30,10 +30,10 @@ internal sealed class NodePackageDepot(
     public AppPackage Unpack(byte[] packed, string app) => PackageZip.Unpack(packed, app);
 
     public Task PrepareAsync(AppPackage package, bool mustStart, CancellationToken ct) =>
-        node.Deployer.TryAsync(folders.Files.Provide(package), mustStart, ct);
+        node.Deployer.ValidateAsync(folders.Files.Provide(package), mustStart, ct);
 
-    public void Forget(string app) => node.Deployer.Forget(app);
+    public void DiscardPrepared(string app) => node.Deployer.DiscardValidated(app);
 
     public Task InstallAsync(AppPackage package, CancellationToken ct) =>
-        installer().InstallHereAsync(package, ct);
+        installer().InstallLocalAsync(package, ct);
 }

@@ -19,7 +19,7 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
         Task.FromResult(
             !node.IsReady ? HealthCheckResult.Unhealthy("The node is starting or stopping.")
             : store.Problem is { } problem ? HealthCheckResult.Unhealthy(problem)
-            : node.Cluster?.DataConcern is { } concern ? Of(concern)
+            : node.Cluster?.DataAlert is { } concern ? Of(concern)
             : apps.All is { Count: > 0 } missing ? Of(missing)
             : node.Triggers.ArePaused
                 ? HealthCheckResult.Degraded(
@@ -45,8 +45,8 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
     /// Maps a problem with the node's data to a health status. Waiting for other nodes counts only
     /// as degraded, because an orchestrator might not start them until this node is ready.
     /// </summary>
-    private static HealthCheckResult Of(DataConcern concern) =>
-        concern.Code == DataConcern.NodesAwaited
+    private static HealthCheckResult Of(DataAlert concern) =>
+        concern.Code == DataAlert.NodesAwaited
             ? HealthCheckResult.Degraded(concern.Text)
             : HealthCheckResult.Unhealthy(concern.Text);
 

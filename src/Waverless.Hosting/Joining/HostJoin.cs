@@ -9,7 +9,7 @@ namespace Waverless.Hosting.Joining;
 /// <summary>Joins a host to its cluster when the host starts for the first time.</summary>
 internal static class HostJoin
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Joins the cluster and saves the certificate, the key and the list of nodes.
@@ -32,7 +32,7 @@ internal static class HostJoin
 
         // Check the settings first, because joining uses up the token.
         settings.NodeOf(token.Node);
-        using var patience = new CancellationTokenSource(Patience, time);
+        using var patience = new CancellationTokenSource(JoinTimeout, time);
         try
         {
             // Save the host's private key before using the token. If the host crashes while joining,
@@ -43,7 +43,7 @@ internal static class HostJoin
                 )
                 .GetAwaiter()
                 .GetResult();
-            Failpoints.Pass(Failpoint.JoinCertified);
+            Failpoints.Hit(Failpoint.JoinCertified);
             folder.Save(joined);
         }
         catch (JoinException e)
@@ -57,7 +57,7 @@ internal static class HostJoin
         catch (OperationCanceledException e)
         {
             throw new ClusterSetupException(
-                $"'{settings.Section.Path}': {host}:{port} did not answer within {Patience}.",
+                $"'{settings.Section.Path}': {host}:{port} did not answer within {JoinTimeout}.",
                 e
             );
         }

@@ -29,7 +29,7 @@ internal sealed class JoinCoordinator(
     /// <summary>Longest lifetime of a token.</summary>
     public static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(7);
 
-    private static readonly TimeSpan ResumePause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResumeRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly SemaphoreSlim _opening = new(1);
     private readonly CancellationTokenSource _stop = new();
@@ -50,7 +50,7 @@ internal sealed class JoinCoordinator(
         try
         {
             var endpoint = await OpenAsync(ct);
-            var joining = await Tokens.NextNodeAsync(await LeastNodeAsync(ct), ct);
+            var joining = await Tokens.NextNodeAsync(await GetMinNodeIdAsync(ct), ct);
             var expires = time.GetUtcNow() + validity;
             var token = await endpoint.IssueAsync(joining, validity, ct);
             var host = setup.Self.Address.Host;
@@ -113,7 +113,7 @@ internal sealed class JoinCoordinator(
             {
                 // The cluster's metadata is unavailable, so retry later. The delay does no harm,
                 // because no host can join without the metadata.
-                await Task.Delay(ResumePause, time, _stop.Token)
+                await Task.Delay(ResumeRetryDelay, time, _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (ClusterChangeException e)
@@ -154,7 +154,7 @@ internal sealed class JoinCoordinator(
         try
         {
             var endpoint = new JoinEndpoint(
-                new IPEndPoint(setup.ListensAt, port),
+                new IPEndPoint(setup.ListenAddress, port),
                 setup.Identity,
                 _authority,
                 Tokens,
@@ -182,12 +182,12 @@ internal sealed class JoinCoordinator(
     /// </summary>
     private ImmutableArray<JoinedNode> Nodes() =>
         [
-            .. node.Cluster!.Known()
+            .. node.Cluster!.AvailableNodes()
                 .Take(JoinedNode.CountMax)
                 .Select(known => new JoinedNode(known.Address, known.Roles, known.Weight)),
         ];
 
-    private async Task<uint> LeastNodeAsync(CancellationToken ct)
+    private async Task<uint> GetMinNodeIdAsync(CancellationToken ct)
     {
         var cluster = node.Cluster!;
         var members = await new MapStore(cluster.Metadata).MembersAsync(ct);

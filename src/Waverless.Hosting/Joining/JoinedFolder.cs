@@ -85,14 +85,14 @@ internal sealed class JoinedFolder(string folder)
         var certificate = identity.Certificate.ExportCertificatePem();
         Write("node.pem", $"{certificate}\n{key.ExportPkcs8PrivateKeyPem()}\n");
         Write("authority.crt", identity.Authority.ExportCertificatePem() + "\n");
-        Failpoints.Pass(Failpoint.JoinCertificateKept);
+        Failpoints.Hit(Failpoint.JoinCertificateKept);
         Save(
             joined.Nodes.Select(node => new ClusterNode(node.Address, node.Roles)
             {
                 Weight = node.Weight,
             })
         );
-        Failpoints.Pass(Failpoint.JoinNodesKept);
+        Failpoints.Hit(Failpoint.JoinNodesKept);
         File.Delete(Path.Combine(folder, KeyFile));
     }
 

@@ -12,19 +12,19 @@ namespace Waverless.Hosting.Joining;
 internal sealed class KnownNodesWriter(ClusterMember cluster, JoinedFolder folder, ILogger logger)
 {
     private readonly Lock _lock = new();
-    private string _kept = "";
+    private string _saved = "";
 
     /// <summary>
     /// Saves the list of known nodes after each membership change, until this node leaves the
     /// cluster.
     /// </summary>
-    public void Follow() => cluster.Members.Changed += Keep;
+    public void Start() => cluster.Members.Changed += OnMembersChanged;
 
-    private void Keep(MembershipView _)
+    private void OnMembersChanged(MembershipView _)
     {
         lock (_lock)
         {
-            KeepNewest();
+            SaveLatest();
         }
     }
 
@@ -32,11 +32,11 @@ internal sealed class KnownNodesWriter(ClusterMember cluster, JoinedFolder folde
     /// Saves the current list of nodes, which can be newer than the membership change that triggered this
     /// call.
     /// </summary>
-    private void KeepNewest()
+    private void SaveLatest()
     {
-        var nodes = cluster.Known().Where(node => node.Id != cluster.Self).ToList();
+        var nodes = cluster.AvailableNodes().Where(node => node.Id != cluster.Self).ToList();
         var text = string.Join(' ', nodes.Select(node => $"{node.Address} {node.Roles}"));
-        if (text == _kept || nodes.Count == 0)
+        if (text == _saved || nodes.Count == 0)
         {
             return;
         }
@@ -44,8 +44,8 @@ internal sealed class KnownNodesWriter(ClusterMember cluster, JoinedFolder folde
         try
         {
             folder.Save(nodes);
-            _kept = text;
-            Failpoints.Pass(Failpoint.JoinSeen);
+            _saved = text;
+            Failpoints.Hit(Failpoint.JoinSeen);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -20,18 +20,18 @@ internal sealed class MetadataTokens(IKvStore metadata, TimeProvider time) : IJo
     public const int TokensMax = 1000;
 
     /// <summary>Time for which the record of an expired token is kept.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ExpiredRetention = TimeSpan.FromDays(1);
 
     public async ValueTask<bool> TryAddAsync(JoinTokenRecord token, CancellationToken ct)
     {
-        if (await TidyAsync(ct) >= TokensMax)
+        if (await DeleteExpiredAsync(ct) >= TokensMax)
         {
             return false;
         }
 
         var key = TokenKeys.Of(token.Id);
         var batch = new KvBatch().RequireAbsent(key).Set(key, Encode(token));
-        return Demand(await metadata.CommitAsync(batch, ct));
+        return CheckCommitted(await metadata.CommitAsync(batch, ct));
     }
 
     public async ValueTask<JoinTokenRecord?> FindAsync(string id, CancellationToken ct) =>
@@ -54,8 +54,8 @@ internal sealed class MetadataTokens(IKvStore metadata, TimeProvider time) : IJo
         var key = TokenKeys.Of(id);
         var used = Encode(found.Token with { UsedBy = user });
         var batch = new KvBatch().RequireRevision(key, found.Number).Set(key, used);
-        var isTaken = Demand(await metadata.CommitAsync(batch, ct));
-        Failpoints.Pass(Failpoint.JoinTokenTaken);
+        var isTaken = CheckCommitted(await metadata.CommitAsync(batch, ct));
+        Failpoints.Hit(Failpoint.JoinTokenTaken);
         return isTaken;
     }
 
@@ -86,7 +86,7 @@ internal sealed class MetadataTokens(IKvStore metadata, TimeProvider time) : IJo
                 ? new KvBatch().RequireRevision(key, read.Number)
                 : new KvBatch().RequireAbsent(key);
             batch.Set(key, Encoding.UTF8.GetBytes($"{next}"));
-            if (Demand(await metadata.CommitAsync(batch, ct)))
+            if (CheckCommitted(await metadata.CommitAsync(batch, ct)))
             {
                 return new NodeId(next);
             }
@@ -97,15 +97,15 @@ internal sealed class MetadataTokens(IKvStore metadata, TimeProvider time) : IJo
     /// Deletes the records of tokens that expired long ago. Returns the number of remaining
     /// records.
     /// </summary>
-    private async Task<int> TidyAsync(CancellationToken ct)
+    private async Task<int> DeleteExpiredAsync(CancellationToken ct)
     {
         var tokens = await ListAsync(ct);
-        var old = tokens.FindAll(token => token.ExpiresAt + Remembered < time.GetUtcNow());
+        var old = tokens.FindAll(token => token.ExpiresAt + ExpiredRetention < time.GetUtcNow());
         if (old.Count > 0)
         {
             var batch = new KvBatch();
             old.ForEach(token => batch.Delete(TokenKeys.Of(token.Id)));
-            Demand(await metadata.CommitAsync(batch, ct));
+            CheckCommitted(await metadata.CommitAsync(batch, ct));
         }
 
         return tokens.Count - old.Count;
@@ -183,7 +183,7 @@ internal sealed class MetadataTokens(IKvStore metadata, TimeProvider time) : IJo
     /// <summary>
     /// Returns true if the batch was committed, and false if one of its conditions failed.
     /// </summary>
-    private static bool Demand(in CommitResult result) =>
+    private static bool CheckCommitted(in CommitResult result) =>
         result.IsCommitted
         || (
             result.Status == CommitStatus.ConditionFailed

@@ -11,8 +11,8 @@ namespace Waverless.Hosting.Logs;
 /// </param>
 /// <param name="Function">Only entries of this function. Null for all functions.</param>
 /// <param name="Text">Only entries that contain this text, ignoring case. Null for all entries.</param>
-/// <param name="Least">Lowest level to include.</param>
-internal sealed record LogFilter(string? App, string? Function, string? Text, LogLevel Least)
+/// <param name="MinLevel">Lowest level to include.</param>
+internal sealed record LogFilter(string? App, string? Function, string? Text, LogLevel MinLevel)
 {
     /// <summary>
     /// Prefix of the log categories of apps and functions. The rest of the category is <c>app</c> or
@@ -87,10 +87,10 @@ internal sealed record LogFilter(string? App, string? Function, string? Text, Lo
         return slash < 0 ? (address, null) : (address[..slash], address[(slash + 1)..]);
     }
 
-    public bool Covers(LogLine line)
+    public bool Matches(LogLine line)
     {
         var by = WriterOf(line);
-        return line.Level >= Least
+        return line.Level >= MinLevel
             && (Since is null || line.Time >= Since)
             && (App is null || by?.App == App)
             && (Function is null || by?.Function == Function)

@@ -49,17 +49,17 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     /// <summary>
     /// Counts an entry that was passed to the logger provider, whether or not this buffer keeps it.
     /// </summary>
-    public void Count() => _linesOfThread.Value++;
+    public void CountEntry() => _linesOfThread.Value++;
 
     public void Add(LogLevel level, string category, string text, ulong? call, Exception? failure)
     {
-        var line = new LogLine(0, time.GetUtcNow(), level, category, Cut(text))
+        var line = new LogLine(0, time.GetUtcNow(), level, category, Truncate(text))
         {
             Invocation = call,
             Trace = Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity
                 ? activity.TraceId.ToHexString()
                 : null,
-            Exception = failure is null ? null : Cut(failure.ToString()),
+            Exception = failure is null ? null : Truncate(failure.ToString()),
         };
         lock (_lock)
         {
@@ -89,6 +89,6 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
 
     public void Dispose() => _loggers.Clear();
 
-    private static string Cut(string text) =>
+    private static string Truncate(string text) =>
         text.Length <= TextCharsMax ? text : text[..TextCharsMax];
 }

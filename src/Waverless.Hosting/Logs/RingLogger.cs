@@ -8,18 +8,21 @@ namespace Waverless.Hosting.Logs;
 /// </summary>
 internal sealed class RingLogger(LogRing ring, string category) : ILogger
 {
-    private const string Ours = "Waverless";
+    private const string CategoryPrefix = "Waverless";
     private const string Invocation = "Invocation";
     private const string Message = "Message";
 
-    private readonly LogLevel _least = category.StartsWith(Ours, StringComparison.Ordinal)
+    private readonly LogLevel _minLevel = category.StartsWith(
+        CategoryPrefix,
+        StringComparison.Ordinal
+    )
         ? LogLevel.Debug
         : LogLevel.Warning;
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= _least && logLevel != LogLevel.None;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= _minLevel && logLevel != LogLevel.None;
 
     public void Log<TState>(
         LogLevel logLevel,
@@ -29,7 +32,7 @@ internal sealed class RingLogger(LogRing ring, string category) : ILogger
         Func<TState, Exception?, string> formatter
     )
     {
-        ring.Count();
+        ring.CountEntry();
         if (!IsEnabled(logLevel))
         {
             return;

@@ -10,7 +10,7 @@ namespace Waverless.Hosting.Packages;
 /// </summary>
 internal sealed class AppFiles(Func<string> folder)
 {
-    private const string TemporaryEnd = ".waverless-new";
+    private const string TemporarySuffix = ".waverless-new";
 
     public string FolderOf(string app) => Path.Combine(folder(), app);
 
@@ -50,7 +50,7 @@ internal sealed class AppFiles(Func<string> folder)
 
         var root = FolderOf(package.Manifest.Name);
         var obstacles = files
-            .Select(file => Obstacle(root, file.Path))
+            .Select(file => ValidatePath(root, file.Path))
             .OfType<string>()
             .Distinct()
             .ToList();
@@ -75,7 +75,7 @@ internal sealed class AppFiles(Func<string> folder)
     /// Returns the reason why a file cannot be written, or null. Paths in packages contain no
     /// <c>..</c> segments.
     /// </summary>
-    private static string? Obstacle(string root, string path)
+    private static string? ValidatePath(string root, string path)
     {
         for (var end = path.IndexOf('/', Ordinal); end >= 0; end = path.IndexOf('/', end + 1))
         {
@@ -96,7 +96,7 @@ internal sealed class AppFiles(Func<string> folder)
     private static void Write(string file, ReadOnlySpan<byte> content)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        var temporary = file + TemporaryEnd;
+        var temporary = file + TemporarySuffix;
         File.WriteAllBytes(temporary, content);
         // Moving a file replaces an existing link, whereas writing would follow it.
         File.Move(temporary, file, overwrite: true);

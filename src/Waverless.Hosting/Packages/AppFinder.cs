@@ -30,7 +30,7 @@ internal static class AppFinder
                 ? throw Missing(
                     $"'{path}' contains no apps; expected folders with an 'app.yaml', or zip files."
                 )
-            : throw NotThere(path);
+            : throw PathNotFound(path);
     }
 
     /// <summary>
@@ -59,7 +59,7 @@ internal static class AppFinder
 
         if (!Directory.Exists(path))
         {
-            return IsZip(path) ? throw NotThere(path) : [];
+            return IsZip(path) ? throw PathNotFound(path) : [];
         }
 
         if (IsApp(path))
@@ -96,7 +96,7 @@ internal static class AppFinder
             isRestored
         );
 
-    private static AppRejectedException NotThere(string path) =>
+    private static AppRejectedException PathNotFound(string path) =>
         Missing(
             $"'{path}' does not exist; expected a folder with apps, the folder of an app or a zip "
                 + "file."

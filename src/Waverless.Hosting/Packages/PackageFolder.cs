@@ -21,7 +21,7 @@ internal sealed class PackageFolder(
 
     private const string CurrentFile = "current.json";
     private const string SupersededFile = "superseded.json";
-    private const string TemporaryEnd = ".new";
+    private const string TemporarySuffix = ".new";
 
     /// <summary>Stores a version without making it current.</summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
@@ -236,7 +236,7 @@ internal sealed class PackageFolder(
 
     private static async Task WriteAsync(string path, byte[] content, CancellationToken ct)
     {
-        var temporary = path + TemporaryEnd;
+        var temporary = path + TemporarySuffix;
         await using (var file = File.Create(temporary))
         {
             await file.WriteAsync(content, ct);

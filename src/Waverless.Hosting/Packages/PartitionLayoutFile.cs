@@ -28,7 +28,7 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
     }
 
     /// <inheritdoc/>
-    public void Keep(string app, PartitionLayout layout)
+    public void Save(string app, PartitionLayout layout)
     {
         lock (_lock)
         {

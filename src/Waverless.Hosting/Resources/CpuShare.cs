@@ -5,21 +5,21 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed class CpuShare(TimeProvider time)
 {
-    private long _askedAt = time.GetTimestamp();
+    private long _sampledAt = time.GetTimestamp();
     private TimeSpan _used = Environment.CpuUsage.TotalTime;
 
-    /// <summary>Time since the last call of <see cref="Take"/>.</summary>
-    public TimeSpan Passed => time.GetElapsedTime(_askedAt);
+    /// <summary>Time since the last call of <see cref="Sample"/>.</summary>
+    public TimeSpan Elapsed => time.GetElapsedTime(_sampledAt);
 
     /// <summary>
     /// Returns the mean CPU usage of this process since the previous call, from 0 to 1.
     /// </summary>
-    public double Take()
+    public double Sample()
     {
         var (now, used) = (time.GetTimestamp(), Environment.CpuUsage.TotalTime);
-        var passed = time.GetElapsedTime(_askedAt, now) * Environment.ProcessorCount;
+        var passed = time.GetElapsedTime(_sampledAt, now) * Environment.ProcessorCount;
         var share = passed > TimeSpan.Zero ? (used - _used) / passed : 0;
-        (_askedAt, _used) = (now, used);
+        (_sampledAt, _used) = (now, used);
         return Math.Clamp(share, 0, 1);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class ProcessUsage(TimeProvider time)
     /// Returns this process's CPU usage since the previous call and its current memory usage, each as
     /// a fraction of the available amount. Not thread-safe.
     /// </summary>
-    public NodeUsage Read() => new((float)_cpu.Take(), MemoryShare());
+    public NodeUsage Read() => new((float)_cpu.Sample(), MemoryShare());
 
     /// <summary>
     /// Returns the used share of the memory that the container or the machine provides.

@@ -15,7 +15,7 @@ namespace Waverless.Hosting.Threads;
 /// <item>Resuming: needs a permit after a host call.</item>
 /// <item>Yielding: has released its permit after a long run, and waits for its next turn.</item>
 /// <item>Parked: idle.</item>
-/// <item>Lookout: active, and spins for up to <see cref="LookoutTime"/> to take new work.</item>
+/// <item>Lookout: active, and spins for up to <see cref="SpinDuration"/> to take new work.</item>
 /// </list>
 /// Permits pass directly to woken threads, so none is free while a thread is resuming or yielding.
 /// </remarks>
@@ -37,7 +37,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     [ThreadStatic]
     private static ThreadParker? t_parking;
 
-    private static readonly TimeSpan DefaultLookout = TimeSpan.FromMicroseconds(250);
+    private static readonly TimeSpan DefaultSpinDuration = TimeSpan.FromMicroseconds(250);
 
     private readonly TimeSpan _idleTimeout = idleTimeout ?? TimeSpan.FromSeconds(30);
     private readonly Lock _lock = new();
@@ -45,11 +45,11 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     private readonly List<ThreadParker> _parked = [];
     private readonly Queue<ThreadParker> _resuming = new();
     private readonly Queue<ThreadParker> _yielding = new();
-    private bool _workHadItsTurn;
+    private bool _wasWorkLast;
     private int _active;
     private int _threads;
     private int _inline;
-    private int _lookouts;
+    private int _spinners;
     private bool _disposed;
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// <summary>
     /// Maximum time that a thread spins while it waits for work that is expected to arrive soon.
     /// </summary>
-    public TimeSpan LookoutTime { get; init; } = DefaultLookout;
+    public TimeSpan SpinDuration { get; init; } = DefaultSpinDuration;
 
     public int Slots => permits;
 
@@ -70,7 +70,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// Number of threads that are running work. Threads that spin for expected work are not counted.
     /// Read without a lock, so the value can be slightly outdated.
     /// </summary>
-    public int Active => Math.Max(0, Volatile.Read(ref _active) - Volatile.Read(ref _lookouts));
+    public int Active => Math.Max(0, Volatile.Read(ref _active) - Volatile.Read(ref _spinners));
 
     public int Queued => _queue.Count;
 
@@ -146,20 +146,20 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         return true;
     }
 
-    public void Anticipate()
+    public void ExpectWork()
     {
         ThreadParker woken;
         lock (_lock)
         {
-            var isNeeded = _lookouts == 0 && _queue.Count == 0 && !_disposed;
+            var isNeeded = _spinners == 0 && _queue.Count == 0 && !_disposed;
             if (!isNeeded || _active >= permits || _parked.Count == 0)
             {
                 return;
             }
 
             woken = TakeParked();
-            woken.IsLookout = true;
-            _lookouts++;
+            woken.IsSpinner = true;
+            _spinners++;
         }
 
         Wake(woken, start: false);
@@ -196,7 +196,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         parking.Wait(Timeout.InfiniteTimeSpan);
     }
 
-    public void TakeTurns()
+    public void Yield()
     {
         var parking = t_parking!;
         ThreadParker? woken;
@@ -256,7 +256,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
             return resumed;
         }
 
-        if (NewWorkIsNext(_queue.Count - _lookouts))
+        if (IsNewWorkNext(_queue.Count - _spinners))
         {
             if (_parked.Count > 0)
             {
@@ -297,25 +297,25 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// Returns true if queued work runs next, or false if it is the turn of a yielding thread or no
     /// work is queued. Does not change the turn, so repeated calls are safe.
     /// </summary>
-    private bool NewWorkIsNext(int waiting) =>
-        waiting > 0 && (_yielding.Count == 0 || !_workHadItsTurn);
+    private bool IsNewWorkNext(int waiting) =>
+        waiting > 0 && (_yielding.Count == 0 || !_wasWorkLast);
 
     private bool TryTakeWork([NotNullWhen(true)] out IThreadWork? work)
     {
         work = null;
-        if (!NewWorkIsNext(_queue.Count))
+        if (!IsNewWorkNext(_queue.Count))
         {
             return false;
         }
 
-        _workHadItsTurn = true;
+        _wasWorkLast = true;
         work = _queue.Dequeue();
         return true;
     }
 
     private bool TryTakeYielding([NotNullWhen(true)] out ThreadParker? yielding)
     {
-        _workHadItsTurn = false;
+        _wasWorkLast = false;
         return _yielding.TryDequeue(out yielding);
     }
 
@@ -342,7 +342,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         }
         catch (OutOfMemoryException)
         {
-            if (!TakeBackStart())
+            if (!TryRollBackStart())
             {
                 throw;
             }
@@ -353,7 +353,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     /// Releases the permit of a thread that the operating system could not start. Returns false if
     /// there is no other thread that can run the queued work.
     /// </summary>
-    private bool TakeBackStart()
+    private bool TryRollBackStart()
     {
         ThreadParker? woken;
         bool othersExist;
@@ -385,9 +385,9 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         t_parking = parking;
         do
         {
-            if (parking.IsLookout)
+            if (parking.IsSpinner)
             {
-                LookOut(parking);
+                SpinForWork(parking);
             }
 
             while (TryTake(parking, out var work))
@@ -397,12 +397,12 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
         } while (Park(parking));
     }
 
-    /// <summary>Spins until there is work or <see cref="LookoutTime"/> has elapsed.</summary>
-    private void LookOut(ThreadParker parking)
+    /// <summary>Spins until there is work or <see cref="SpinDuration"/> has elapsed.</summary>
+    private void SpinForWork(ThreadParker parking)
     {
         var began = Stopwatch.GetTimestamp();
         var wait = default(SpinWait);
-        while (!IsNeeded() && Stopwatch.GetElapsedTime(began) < LookoutTime)
+        while (!IsNeeded() && Stopwatch.GetElapsedTime(began) < SpinDuration)
         {
             // Yields the core to other threads, but never sleeps.
             wait.SpinOnce(sleep1Threshold: -1);
@@ -410,8 +410,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
 
         lock (_lock)
         {
-            parking.IsLookout = false;
-            _lookouts--;
+            parking.IsSpinner = false;
+            _spinners--;
         }
     }
 

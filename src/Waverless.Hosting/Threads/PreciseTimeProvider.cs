@@ -12,7 +12,7 @@ namespace Waverless.Hosting.Threads;
 internal sealed class PreciseTimeProvider : TimeProvider, IDisposable
 {
     private readonly object _lock = new();
-    private readonly SortedSet<Alarm> _armed = new(Alarm.ByMoment);
+    private readonly SortedSet<Alarm> _armed = new(Alarm.ByDueTime);
     private Thread? _thread;
     private long _lastId;
     private bool _disposed;
@@ -76,7 +76,7 @@ internal sealed class PreciseTimeProvider : TimeProvider, IDisposable
 
     private void Arm(Alarm alarm, long moment)
     {
-        alarm.Moment = moment;
+        alarm.DueTimestamp = moment;
         _armed.Add(alarm);
         if (_thread is null)
         {
@@ -114,7 +114,7 @@ internal sealed class PreciseTimeProvider : TimeProvider, IDisposable
                 }
 
                 var now = GetTimestamp();
-                var rest = next.Moment - now;
+                var rest = next.DueTimestamp - now;
                 if (rest > 0)
                 {
                     var wait = Math.Ceiling(rest * 1_000.0 / TimestampFrequency);
@@ -139,11 +139,12 @@ internal sealed class PreciseTimeProvider : TimeProvider, IDisposable
 
     private sealed class Alarm(PreciseTimeProvider clock, Action fire, long id) : ITimer
     {
-        public static readonly Comparer<Alarm> ByMoment = Comparer<Alarm>.Create(
-            static (one, other) => (one.Moment, one.Id).CompareTo((other.Moment, other.Id))
+        public static readonly Comparer<Alarm> ByDueTime = Comparer<Alarm>.Create(
+            static (one, other) =>
+                (one.DueTimestamp, one.Id).CompareTo((other.DueTimestamp, other.Id))
         );
 
-        public long Moment { get; set; }
+        public long DueTimestamp { get; set; }
 
         public TimeSpan? Period { get; set; }
 

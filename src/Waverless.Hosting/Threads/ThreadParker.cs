@@ -27,7 +27,7 @@ internal sealed class ThreadParker
     /// Whether the thread was woken in advance for work that has not arrived yet. Set this property
     /// only while holding the lock of the <see cref="GuestThreads"/> instance.
     /// </summary>
-    public bool IsLookout { get; set; }
+    public bool IsSpinner { get; set; }
 
     /// <summary>
     /// Sleeps until the thread is woken. Returns false if the timeout has passed first.

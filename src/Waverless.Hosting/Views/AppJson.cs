@@ -20,7 +20,7 @@ internal static class AppJson
         json.WriteString("version", app.Version.Hash);
         if (deployed is { } when)
         {
-            json.WriteString("deployed", NodeFacts.Utc(when));
+            json.WriteString("deployed", NodeDetails.Utc(when));
         }
 
         json.WriteString("runtime", node.Deployer.RuntimeOf(app.Version.Package));

@@ -13,16 +13,16 @@ internal sealed class AppView(Node node, AppVersions versions) : INodeView
 
     public IViewMerge? Merge => MergedWhole.Instance;
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         var name = query["id"] ?? "";
         if (!node.Catalog.Current.Apps.TryGetValue(name, out var app))
         {
-            return ViewAnswer.Refuse(ViewAnswer.NotFound, $"There is no app '{name}'.");
+            return ViewResponse.Error(ViewResponse.NotFound, $"There is no app '{name}'.");
         }
 
         var kept = await versions.ListAsync(name, ct);
-        return ViewAnswer.Of(json =>
+        return ViewResponse.Of(json =>
         {
             AppJson.Write(json, app, node, versions.DeployedAt(app));
             if (ManifestOf(app.Version.Package) is { } manifest)
@@ -59,7 +59,7 @@ internal sealed class AppView(Node node, AppVersions versions) : INodeView
             json.WriteBoolean("active", version.IsActive);
             if (version.Deployed is { } when)
             {
-                json.WriteString("deployed", NodeFacts.Utc(when));
+                json.WriteString("deployed", NodeDetails.Utc(when));
             }
 
             json.WriteEndObject();

@@ -12,7 +12,7 @@ internal sealed class AppsView(Node node, AppVersions versions) : INodeView
 
     public IViewMerge? Merge => Merged;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -24,7 +24,7 @@ internal sealed class AppsView(Node node, AppVersions versions) : INodeView
             text is null || app.Manifest.Name.Contains(text, StringComparison.OrdinalIgnoreCase)
         );
         return new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
                 page.Write(
                     json,
                     "apps",

@@ -18,7 +18,7 @@ internal sealed class AuditView(AuditLog log) : INodeView
 
     public IViewMerge? Merge => Merged;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -32,7 +32,7 @@ internal sealed class AuditView(AuditLog log) : INodeView
             .Take(page.Limit + 1)
             .ToList();
         return new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
             {
                 json.WriteStartArray(Entries);
                 foreach (var entry in rest.Take(page.Limit))

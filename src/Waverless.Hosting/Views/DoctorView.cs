@@ -22,12 +22,12 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
 
     public IViewMerge? Merge => this;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct) =>
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
         new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
             {
                 json.WriteStartArray(Checks);
-                foreach (var finding in machine.Find().Concat(node.Find()))
+                foreach (var finding in machine.RunAll().Concat(node.RunAll()))
                 {
                     json.WriteStartObject();
                     finding.Write(json);
@@ -35,7 +35,7 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
                 }
 
                 json.WriteEndArray();
-                json.WriteString(Version, NodeFacts.Version);
+                json.WriteString(Version, NodeDetails.Version);
                 json.WriteString(Now, time.GetUtcNow());
             })
         );
@@ -64,8 +64,8 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
 
         if (answers.Count > 1)
         {
-            Write(json, Clocks(answers));
-            Write(json, Versions(answers));
+            Write(json, CheckClocks(answers));
+            Write(json, CheckVersions(answers));
         }
 
         json.WriteEndArray();
@@ -81,7 +81,7 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
     /// <summary>
     /// Compares the clocks of the nodes, which were all read at about the same time.
     /// </summary>
-    private static Finding Clocks(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
+    private static Finding CheckClocks(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
     {
         var times = answers
             .Select(answer => answer.Answer.GetProperty(Now).GetDateTimeOffset())
@@ -89,16 +89,16 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
         var skew = times.Max() - times.Min();
         var found = $"The clocks of the nodes differ by at most {skew.TotalMilliseconds:0} ms.";
         return skew < SkewMax
-            ? new Finding("clock", Standing.Ok, found)
-            : new Finding("clock", Standing.Warning, found)
+            ? new Finding("clock", FindingStatus.Ok, found)
+            : new Finding("clock", FindingStatus.Warning, found)
             {
-                Means =
+                Impact =
                     "Timers and key expiry can be early or late, and lists can be sorted incorrectly.",
                 Fix = "Synchronize the clocks of all machines with a time server.",
             };
     }
 
-    private static Finding Versions(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
+    private static Finding CheckVersions(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
     {
         var versions = answers
             .Select(answer => answer.Answer.GetProperty(Version).GetString())
@@ -106,10 +106,10 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
             .Order()
             .ToList();
         return versions.Count == 1
-            ? new Finding("versions", Standing.Ok, $"All nodes run {versions[0]}.")
-            : new Finding("versions", Standing.Warning, string.Join(", ", versions))
+            ? new Finding("versions", FindingStatus.Ok, $"All nodes run {versions[0]}.")
+            : new Finding("versions", FindingStatus.Warning, string.Join(", ", versions))
             {
-                Means = "Some nodes have not been updated yet.",
+                Impact = "Some nodes have not been updated yet.",
                 Fix = "Update the nodes with older versions, one at a time.",
             };
     }

@@ -12,11 +12,11 @@ internal static class FunctionJson
     {
         var manifest = function.Manifest;
         json.WriteString("function", function.Address.ToString());
-        WriteStarts(json, function);
+        WriteTriggers(json, function);
         WriteKeys(json, manifest);
-        json.WriteString("commit", Word(function.Commit));
-        json.WriteString("isolation", Word(manifest.Isolation));
-        json.WriteString("instance", Word(manifest.Instance));
+        json.WriteString("commit", ToSnakeCase(function.Commit));
+        json.WriteString("isolation", ToSnakeCase(manifest.Isolation));
+        json.WriteString("instance", ToSnakeCase(manifest.Instance));
         json.WriteNumber("timeoutMs", manifest.Limits.Timeout.TotalMilliseconds);
         json.WriteNumber("memoryBytes", manifest.Limits.Memory);
         json.WriteNumber("concurrency", manifest.Limits.Concurrency);
@@ -33,14 +33,14 @@ internal static class FunctionJson
         }
     }
 
-    private static void WriteStarts(Utf8JsonWriter json, DeployedFunction function)
+    private static void WriteTriggers(Utf8JsonWriter json, DeployedFunction function)
     {
         json.WriteStartArray("http");
         foreach (var http in function.Manifest.Http)
         {
             json.WriteStartObject();
             json.WriteString("method", http.Method);
-            json.WriteString("call", Word(http.Call));
+            json.WriteString("call", ToSnakeCase(http.Call));
             json.WriteEndObject();
         }
 
@@ -52,7 +52,7 @@ internal static class FunctionJson
             if (start.Kind is not (GraphStartKind.Http or GraphStartKind.Rpc))
             {
                 json.WriteStartObject();
-                json.WriteString("kind", GraphJson.Word(start.Kind));
+                json.WriteString("kind", GraphJson.NameOf(start.Kind));
                 json.WriteString("on", start.On ?? function.Address.ToString());
                 json.WriteEndObject();
             }
@@ -73,7 +73,7 @@ internal static class FunctionJson
             {
                 if (operation != KeyOperations.None && grant.Operations.HasFlag(operation))
                 {
-                    json.WriteStringValue(Word(operation));
+                    json.WriteStringValue(ToSnakeCase(operation));
                 }
             }
 
@@ -84,6 +84,6 @@ internal static class FunctionJson
         json.WriteEndArray();
     }
 
-    private static string Word<T>(T value)
+    private static string ToSnakeCase<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 }

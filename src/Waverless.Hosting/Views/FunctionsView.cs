@@ -13,7 +13,7 @@ internal sealed class FunctionsView(Node node) : INodeView
 
     public IViewMerge? Merge => Merged;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -24,9 +24,9 @@ internal sealed class FunctionsView(Node node) : INodeView
         var functions = node
             .Catalog.Current.Apps.Values.Where(app => wanted is null || app.Manifest.Name == wanted)
             .SelectMany(app => app.Functions.Values)
-            .Where(function => Holds(function, text));
+            .Where(function => Matches(function, text));
         return new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
                 page.Write(
                     json,
                     "functions",
@@ -38,7 +38,7 @@ internal sealed class FunctionsView(Node node) : INodeView
         );
     }
 
-    private static bool Holds(DeployedFunction function, string? text) =>
+    private static bool Matches(DeployedFunction function, string? text) =>
         text is null
         || function.Address.ToString().Contains(text, StringComparison.OrdinalIgnoreCase);
 }

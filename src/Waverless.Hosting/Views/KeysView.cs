@@ -14,7 +14,7 @@ internal sealed class KeysView(Node node, IStoreMaintenance maintenance) : INode
 
     public IViewMerge? Merge => Merged;
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -25,7 +25,7 @@ internal sealed class KeysView(Node node, IStoreMaintenance maintenance) : INode
         var kept = statistics
             .Partitions.Where(one => node.Cluster?.Homes.IsServed(one.Id) != false)
             .ToLookup(one => one.Id.App, one => one.Keys);
-        return ViewAnswer.Of(json =>
+        return ViewResponse.Of(json =>
             page.Write(
                 json,
                 "apps",

@@ -19,7 +19,7 @@ internal sealed class LocksView(Node node) : INodeView
 
     public IViewMerge? Merge => Merged;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -29,7 +29,7 @@ internal sealed class LocksView(Node node) : INodeView
         var app = query["app"];
         var locks = node.Locks.States().Where(one => app is null || one.Name.Partition.App == app);
         return new(
-            ViewAnswer.Of(json => page.Write(json, "locks", locks, IdOf, one => Write(json, one)))
+            ViewResponse.Of(json => page.Write(json, "locks", locks, IdOf, one => Write(json, one)))
         );
     }
 
@@ -47,7 +47,7 @@ internal sealed class LocksView(Node node) : INodeView
         if (one.DeadlineMs > 0)
         {
             var expires = DateTimeOffset.FromUnixTimeMilliseconds(one.DeadlineMs);
-            json.WriteString("expires", NodeFacts.Utc(expires));
+            json.WriteString("expires", NodeDetails.Utc(expires));
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class LogsView(Node node, LogRing ring) : INodeView
 
     public IViewMerge? Merge => MergedLogs.Instance;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -26,19 +26,19 @@ internal sealed class LogsView(Node node, LogRing ring) : INodeView
 
         if (LogFilter.Read(query, out var problem) is not { } filter)
         {
-            return new(ViewAnswer.Refuse(ViewAnswer.BadRequest, problem));
+            return new(ViewResponse.Error(ViewResponse.BadRequest, problem));
         }
 
         var since = MergedLogs.PositionOf(query["since"], node.Id.Value);
         var last = ring.Last;
-        var lines = ring.After(since ?? 0).Where(filter.Covers).ToList();
+        var lines = ring.After(since ?? 0).Where(filter.Matches).ToList();
         if (since is not null && lines.Count > page.Limit)
         {
             lines = lines[..page.Limit];
             last = lines[^1].Number;
         }
 
-        return new(ViewAnswer.Of(json => Write(json, lines.TakeLast(page.Limit), last)));
+        return new(ViewResponse.Of(json => Write(json, lines.TakeLast(page.Limit), last)));
     }
 
     private void Write(Utf8JsonWriter json, IEnumerable<LogLine> lines, long last)
@@ -57,7 +57,7 @@ internal sealed class LogsView(Node node, LogRing ring) : INodeView
 
     private void Write(Utf8JsonWriter json, LogLine line)
     {
-        json.WriteString(MergedLogs.Time, NodeFacts.Utc(line.Time));
+        json.WriteString(MergedLogs.Time, NodeDetails.Utc(line.Time));
         json.WriteString("level", line.Level.ToString().ToLower(CultureInfo.InvariantCulture));
         if (LogFilter.WriterOf(line) is var (app, function))
         {

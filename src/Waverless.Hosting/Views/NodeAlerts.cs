@@ -5,7 +5,7 @@ using Waverless.Nodes;
 namespace Waverless.Hosting.Views;
 
 /// <summary>Finds the problems of this node that need the operator's attention.</summary>
-internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, AppProblems apps)
+internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store, AppProblems apps)
 {
     /// <summary>
     /// Maximum number of failing functions to report. They usually fail for a common reason.
@@ -16,9 +16,9 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
     private const double MemoryShareMax = 0.9;
 
     public IEnumerable<Alert> Find() =>
-        Failing().Take(FailingMax).Concat(Waiting()).Concat(Machine());
+        FailureAlerts().Take(FailingMax).Concat(QueueAlerts()).Concat(MachineAlerts());
 
-    private IEnumerable<Alert> Failing()
+    private IEnumerable<Alert> FailureAlerts()
     {
         foreach (var app in node.Catalog.Current.Apps.Values)
         {
@@ -43,7 +43,7 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
         }
     }
 
-    private IEnumerable<Alert> Waiting()
+    private IEnumerable<Alert> QueueAlerts()
     {
         foreach (var depth in node.Events.Keeper.Index.Depths())
         {
@@ -127,11 +127,11 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
             Link = $"deadletters?app={app}",
         };
 
-    private IEnumerable<Alert> Machine()
+    private IEnumerable<Alert> MachineAlerts()
     {
         foreach (var (app, reason) in apps.All)
         {
-            yield return Here(
+            yield return OfNode(
                 true,
                 "app_not_loaded",
                 $"The uploaded version of app '{app}' could not be loaded: {reason}."
@@ -143,21 +143,21 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
 
         if (store.Problem is { } problem)
         {
-            yield return Here(true, "store", problem);
+            yield return OfNode(true, "store", problem);
         }
         else if (facts.Disk is { } disk && disk.Free < disk.All * DiskShareMin)
         {
-            yield return Here(false, "disk_low", "Less than 5 % of the disk is free.");
+            yield return OfNode(false, "disk_low", "Less than 5 % of the disk is free.");
         }
 
-        if (node.Cluster?.DataConcern is { } concern)
+        if (node.Cluster?.DataAlert is { } concern)
         {
-            yield return Here(true, concern.Code, concern.Text);
+            yield return OfNode(true, concern.Code, concern.Text);
         }
 
         if (node.Cluster?.Moves?.Copies.Kept.Count is > 0 and var copies)
         {
-            yield return Here(
+            yield return OfNode(
                 false,
                 "copies_kept",
                 "Partition copies contain data that their owners do not have. Run 'waverless "
@@ -170,12 +170,12 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
 
         if (node.Clock.Problem is { } clock)
         {
-            yield return Here(false, "clock", clock);
+            yield return OfNode(false, "clock", clock);
         }
 
         if (MemoryLimit.Bytes * MemoryShareMax < Environment.WorkingSet)
         {
-            yield return Here(
+            yield return OfNode(
                 false,
                 "memory_high",
                 "The process uses more than 90 % of its memory limit."
@@ -184,12 +184,12 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
 
         if (node.Triggers.ArePaused)
         {
-            var held = Here(
+            var held = OfNode(
                 false,
                 "triggers_paused",
                 "Triggers are paused, so events do not start functions. Resume the triggers."
             );
-            yield return node.Cluster?.Triggers is { IsClusterHeld: true }
+            yield return node.Cluster?.Triggers is { IsClusterPaused: true }
                 ? held with
                 {
                     Node = null,
@@ -198,6 +198,6 @@ internal sealed class NodeAlerts(Node node, NodeFacts facts, StoreHealth store, 
         }
     }
 
-    private Alert Here(bool isError, string code, string text) =>
+    private Alert OfNode(bool isError, string code, string text) =>
         new(isError, code, text) { Node = node.Id.Value };
 }

@@ -16,7 +16,7 @@ internal sealed class NodeList(ClusterMember? cluster)
     /// <summary>
     /// Returns the members of the cluster that did not answer, except those that have left it.
     /// </summary>
-    public IEnumerable<Member> Away(IEnumerable<NodeId> told) =>
+    public IEnumerable<Member> FindUnavailable(IEnumerable<NodeId> told) =>
         cluster?.Members.Current.Members.Where(member =>
             member.State != MemberState.Left && !told.Contains(member.Id)
         )
@@ -29,18 +29,18 @@ internal sealed class NodeList(ClusterMember? cluster)
     )
     {
         var told = answers.ToDictionary(answer => answer.Node, answer => answer.Answer);
-        var away = isWhole ? Away(told.Keys).ToDictionary(member => member.Id) : [];
+        var away = isWhole ? FindUnavailable(told.Keys).ToDictionary(member => member.Id) : [];
         json.WriteStartArray("nodes");
         foreach (var id in told.Keys.Concat(away.Keys).OrderBy(id => id.Value))
         {
             json.WriteStartObject();
             if (told.TryGetValue(id, out var answer))
             {
-                WriteTold(json, id, answer.GetProperty(Node));
+                WriteAvailable(json, id, answer.GetProperty(Node));
             }
             else
             {
-                WriteAway(json, away[id]);
+                WriteUnavailable(json, away[id]);
             }
 
             json.WriteEndObject();
@@ -49,7 +49,7 @@ internal sealed class NodeList(ClusterMember? cluster)
         json.WriteEndArray();
     }
 
-    private void WriteTold(Utf8JsonWriter json, NodeId id, JsonElement node)
+    private void WriteAvailable(Utf8JsonWriter json, NodeId id, JsonElement node)
     {
         var seen = cluster?.Members.Current.Members.FirstOrDefault(member => member.Id == id);
         foreach (var member in node.EnumerateObject())
@@ -65,11 +65,11 @@ internal sealed class NodeList(ClusterMember? cluster)
         }
     }
 
-    private static void WriteAway(Utf8JsonWriter json, Member member)
+    private static void WriteUnavailable(Utf8JsonWriter json, Member member)
     {
         json.WriteNumber("node", member.Id.Value);
         json.WriteString("state", MembershipMetrics.Name(member.State));
-        json.WriteString("since", NodeFacts.Utc(member.Since));
+        json.WriteString("since", NodeDetails.Utc(member.Since));
         NodeRolesJson.Write(json, member.Profile.Roles);
         if (member.Profile.HttpAddress is { } http)
         {

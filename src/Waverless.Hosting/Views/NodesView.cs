@@ -9,7 +9,7 @@ namespace Waverless.Hosting.Views;
 /// <summary>
 /// View <c>nodes</c>: the nodes of the cluster with their state, resource usage and load.
 /// </summary>
-internal sealed class NodesView(Node node, NodeFacts facts) : INodeView, IViewMerge
+internal sealed class NodesView(Node node, NodeDetails facts) : INodeView, IViewMerge
 {
     private readonly NodeList _nodes = new(node.Cluster);
 
@@ -17,9 +17,9 @@ internal sealed class NodesView(Node node, NodeFacts facts) : INodeView, IViewMe
 
     public IViewMerge? Merge => this;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct) =>
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
         new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
             {
                 json.WriteStartObject(NodeList.Node);
                 facts.Write(json);

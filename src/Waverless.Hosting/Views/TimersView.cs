@@ -25,7 +25,7 @@ internal sealed class TimersView(Node node) : INodeView
 
     public IViewMerge? Merge => Merged;
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (ViewPage.Read(query, out var page) is { } refused)
         {
@@ -47,7 +47,7 @@ internal sealed class TimersView(Node node) : INodeView
             }
         }
 
-        return ViewAnswer.Of(json =>
+        return ViewResponse.Of(json =>
             page.Write(json, "timers", found, one => one.Id, one => Write(json, one))
         );
     }
@@ -133,7 +133,7 @@ internal sealed class TimersView(Node node) : INodeView
             json.WriteString("schedule", schedule);
         }
 
-        json.WriteString("next", NodeFacts.Utc(one.Next));
+        json.WriteString("next", NodeDetails.Utc(one.Next));
         json.WriteString("kind", one.Kind);
     }
 
@@ -149,6 +149,6 @@ internal sealed class TimersView(Node node) : INodeView
         public string? Schedule { get; init; }
 
         /// <summary>Unique id. Ids sort by due time.</summary>
-        public string Id => $"{NodeFacts.Utc(Next)}/{Partition}/{Function}/{Kind}/{Name}";
+        public string Id => $"{NodeDetails.Utc(Next)}/{Partition}/{Function}/{Kind}/{Name}";
     }
 }

@@ -22,13 +22,13 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     /// <summary>
     /// Name of the argument that identifies a cluster-wide pause or resume command by its revision.
     /// </summary>
-    private const string Said = "said";
+    private const string Revision = "said";
 
     /// <summary>
     /// Maximum time to wait until this node has applied a cluster-wide pause or resume command. After
     /// this time, the node returns its current state.
     /// </summary>
-    private static readonly TimeSpan HearsWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(5);
 
     public string Name => ViewName;
 
@@ -37,31 +37,31 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     public IViewMerge? Merge { get; } = new TriggersView(node);
 
     /// <summary>Returns a query that pauses or resumes the triggers of one node.</summary>
-    public static ViewQuery One(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
+    public static ViewQuery ForNode(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
 
     /// <summary>
     /// Creates a query for the trigger state of each node. Each node first waits up to <see
-    /// cref="HearsWithin"/> for the cluster-wide pause or resume command with revision <paramref
+    /// cref="ApplyTimeout"/> for the cluster-wide pause or resume command with revision <paramref
     /// name="said"/>.
     /// </summary>
-    public static ViewQuery All(ulong said) => ViewQuery.Empty.With(Said, $"{said}");
+    public static ViewQuery ForCluster(ulong said) => ViewQuery.Empty.With(Revision, $"{said}");
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (bool.TryParse(query[Pause], out var pause))
         {
             await (pause ? node.Triggers.PauseAsync(ct) : node.Triggers.ResumeAsync(ct));
         }
         else if (
-            ulong.TryParse(query[Said], CultureInfo.InvariantCulture, out var said)
+            ulong.TryParse(query[Revision], CultureInfo.InvariantCulture, out var said)
             && node.Cluster?.Triggers is { } triggers
         )
         {
-            using var over = new CancellationTokenSource(HearsWithin, time);
+            using var over = new CancellationTokenSource(ApplyTimeout, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, over.Token);
             try
             {
-                await triggers.ReachAsync(said, either.Token);
+                await triggers.WaitAppliedAsync(said, either.Token);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -70,6 +70,6 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
             }
         }
 
-        return TriggersView.Tell(node);
+        return TriggersView.GetState(node);
     }
 }

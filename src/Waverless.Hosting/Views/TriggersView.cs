@@ -16,12 +16,12 @@ internal sealed class TriggersView(Node node) : INodeView, IViewMerge
 
     public IViewMerge? Merge => this;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct) =>
-        ValueTask.FromResult(Tell(node));
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
+        ValueTask.FromResult(GetState(node));
 
     /// <summary>Returns whether the triggers of a node are paused.</summary>
-    public static ViewAnswer Tell(Node node) =>
-        ViewAnswer.Of(json => json.WriteBoolean(Paused, node.Triggers.ArePaused));
+    public static ViewResponse GetState(Node node) =>
+        ViewResponse.Of(json => json.WriteBoolean(Paused, node.Triggers.ArePaused));
 
     public void Write(
         IReadOnlyList<(NodeId Node, JsonElement Answer)> answers,

@@ -35,7 +35,7 @@ internal sealed class CallRun(
     /// The call was cancelled before it ended.
     /// </exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<InvocationResult> AskAsync(
+    public async ValueTask<InvocationResult> CallAsync(
         ProcessConnection connection,
         FunctionEvent? item,
         CancellationToken ct
@@ -67,8 +67,8 @@ internal sealed class CallRun(
                 static (run, token) => ((CallRun)run!).Interrupt(token),
                 this
             );
-            var result = await running.Answer;
-            running.GoOn();
+            var result = await running.Response;
+            running.NotifyResumed();
             var isLate = call.Deadline.Remaining(time) == TimeSpan.Zero;
             if (running.IsCancelled || (isLate && result.Status != Status.Completed))
             {
@@ -77,7 +77,7 @@ internal sealed class CallRun(
                 throw new OperationCanceledException();
             }
 
-            return Judge(result, running);
+            return ConvertResult(result, running);
         }
         catch (ConnectionLostException e)
         {
@@ -102,7 +102,7 @@ internal sealed class CallRun(
     private void Interrupt(CancellationToken ct)
     {
         var running = _running!;
-        var mayWait = call.IsOfEvent && !caller.IsCancellationRequested;
+        var mayWait = call.IsEventTriggered && !caller.IsCancellationRequested;
         if (mayWait && running.TryCancel(call.App?.Retired ?? default))
         {
             _ = WaitForEndAsync(running);
@@ -116,8 +116,8 @@ internal sealed class CallRun(
     private async Task WaitForEndAsync(ProcessCall running)
     {
         _ = running.Requests.CloseAsync();
-        await overdue.WaitAsync(running.Answer, call, caller);
-        if (!running.Answer.IsCompleted)
+        await overdue.WaitAsync(running.Response, call, caller);
+        if (!running.Response.IsCompleted)
         {
             running.Interrupt(caller);
         }
@@ -132,11 +132,11 @@ internal sealed class CallRun(
     /// misuse, such a status is accepted only if the node returned it to the function during this
     /// call. Otherwise, the invocation fails.
     /// </remarks>
-    private InvocationResult Judge(Result result, ProcessCall running)
+    private InvocationResult ConvertResult(Result result, ProcessCall running)
     {
         if (result.Status == Status.Completed)
         {
-            return ResponseReader.Refuse(result) is { } wrong
+            return ResponseReader.Validate(result) is { } wrong
                 ? Fail(InvocationStatus.Failed, wrong)
                 : ResponseReader.Read(result);
         }
@@ -144,7 +144,7 @@ internal sealed class CallRun(
         var error = result.Error.Length == 0 ? "the function returned no reason." : result.Error;
         return result.Status == Status.BadPayload
             ? Fail(InvocationStatus.BadPayload, error)
-            : Fail(running.Requests.RefusalLike(result.Status) ?? InvocationStatus.Failed, error);
+            : Fail(running.Requests.FindRejection(result.Status) ?? InvocationStatus.Failed, error);
     }
 
     private InvocationResult Fail(InvocationStatus status, string why) =>

@@ -39,7 +39,7 @@ internal static class HostRequests
     /// <exception cref="OverflowException">
     /// The request contains a time span that is too long.
     /// </exception>
-    public static ValueTask<Frame?> AnswerAsync(
+    public static ValueTask<Frame?> HandleAsync(
         Frame request,
         string app,
         IInvocationHost host,

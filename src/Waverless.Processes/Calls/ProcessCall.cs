@@ -7,7 +7,7 @@ namespace Waverless.Processes.Calls;
 /// <param name="id">Id of the call in the protocol.</param>
 /// <param name="requests">Requests of the function during the call.</param>
 /// <param name="connection">Connection to the process.</param>
-/// <param name="isAsked">Whether the node waits for <see cref="Answer"/>.</param>
+/// <param name="isAsked">Whether the node waits for <see cref="Response"/>.</param>
 internal sealed class ProcessCall(
     ulong id,
     RequestQueue requests,
@@ -17,12 +17,12 @@ internal sealed class ProcessCall(
 {
     // Continuations run on other threads, because the thread that sets the answer also reads the
     // frames of all other calls.
-    private readonly TaskCompletionSource<Result> _answer = new(
+    private readonly TaskCompletionSource<Result> _response = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
     // Set to 1 when the answer arrives, and reset to 0 when the waiting caller resumes.
-    private int _isAnswered;
+    private int _hasResponse;
     private CancellationToken _retired;
 
     public ulong Id => id;
@@ -36,39 +36,39 @@ internal sealed class ProcessCall(
     /// Whether the function was asked to stop and its app version has been replaced by a new
     /// deployment.
     /// </summary>
-    public bool IsLeftOver => IsCancelled && _retired.IsCancellationRequested;
+    public bool IsOrphaned => IsCancelled && _retired.IsCancellationRequested;
 
     /// <summary>
     /// Result that the process returned. The task fails with <see cref="ConnectionLostException"/>
     /// if the connection ends, and is cancelled if the call is interrupted.
     /// </summary>
-    public Task<Result> Answer => _answer.Task;
+    public Task<Result> Response => _response.Task;
 
     /// <summary>Sets the answer. Further answers have no effect.</summary>
     public void Complete(Result result)
     {
         // Notify the connection that the caller will probably send another frame soon. Do this before
         // setting the answer, because the caller can resume immediately afterwards.
-        if (isAsked && Interlocked.Exchange(ref _isAnswered, 1) == 0)
+        if (isAsked && Interlocked.Exchange(ref _hasResponse, 1) == 0)
         {
-            connection.Expect();
+            connection.ExpectWriter();
         }
 
-        if (!_answer.TrySetResult(result))
+        if (!_response.TrySetResult(result))
         {
-            GoOn();
+            NotifyResumed();
         }
     }
 
     /// <summary>
-    /// Notifies the connection that the caller has resumed after awaiting <see cref="Answer"/>. Only
+    /// Notifies the connection that the caller has resumed after awaiting <see cref="Response"/>. Only
     /// the first call after the answer arrives has an effect.
     /// </summary>
-    public void GoOn()
+    public void NotifyResumed()
     {
-        if (Interlocked.Exchange(ref _isAnswered, 0) == 1)
+        if (Interlocked.Exchange(ref _hasResponse, 0) == 1)
         {
-            connection.Came();
+            connection.OnWriterResumed();
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class ProcessCall(
     {
         // IsCancelled is set before the cancel frame is sent, so that the function's response to the
         // cancellation is not treated as its result. A result that has already arrived remains valid.
-        (_retired, IsCancelled) = (retired, !Answer.IsCompleted);
+        (_retired, IsCancelled) = (retired, !Response.IsCompleted);
         return connection.Send(new Frame { Id = id, Cancel = new Cancel() });
     }
 
@@ -90,9 +90,9 @@ internal sealed class ProcessCall(
     {
         // The task is cancelled before the process is notified, so that the function's response to the
         // cancellation is not treated as its result.
-        _answer.TrySetCanceled(ct);
+        _response.TrySetCanceled(ct);
         connection.Send(new Frame { Id = id, Cancel = new Cancel() });
     }
 
-    public void Fail(ConnectionLostException reason) => _answer.TrySetException(reason);
+    public void Fail(ConnectionLostException reason) => _response.TrySetException(reason);
 }

@@ -16,7 +16,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     // The first request in the list is being executed. Most calls send no requests, so the list is
     // created on demand.
     private List<PendingRequest>? _requests;
-    private List<InvocationStatus>? _refusals;
+    private List<InvocationStatus>? _rejections;
     private TaskCompletionSource? _idle;
     private bool _isClosed;
 
@@ -25,12 +25,12 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     /// was rejected with it. Returns null if no request was rejected with
     /// <paramref name="status"/>.
     /// </summary>
-    public InvocationStatus? RefusalLike(Status status)
+    public InvocationStatus? FindRejection(Status status)
     {
         lock (_gate)
         {
-            var index = _refusals?.FindLastIndex(refusal => StatusMap.ToWire(refusal) == status);
-            return index >= 0 ? _refusals![index.Value] : null;
+            var index = _rejections?.FindLastIndex(refusal => StatusMap.ToWire(refusal) == status);
+            return index >= 0 ? _rejections![index.Value] : null;
         }
     }
 
@@ -40,14 +40,14 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     public void Add(Frame frame)
     {
         var request = new PendingRequest(frame);
-        switch (Take(request))
+        switch (Enqueue(request))
         {
             case true:
                 _ = ServeAsync(request);
                 break;
             case null:
                 request.Dispose();
-                connection.Answer(frame, Refusal(Status.Cancelled, "The call has ended."));
+                connection.Respond(frame, CreateRejection(Status.Cancelled, "The call has ended."));
                 break;
             default:
                 // Another request is running. ServeAsync executes the new request later.
@@ -95,7 +95,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     /// Adds a request. Returns true if the caller must execute the request, false if another
     /// request is running, and null if the call has ended.
     /// </summary>
-    private bool? Take(PendingRequest request)
+    private bool? Enqueue(PendingRequest request)
     {
         lock (_gate)
         {
@@ -120,7 +120,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
 
         for (var request = first; request is not null; request = Next(request))
         {
-            connection.Answer(request.Frame, await AnswerAsync(request));
+            connection.Respond(request.Frame, await ExecuteAsync(request));
         }
     }
 
@@ -145,43 +145,46 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         "CA1031",
         Justification = "The call waits until all requests are answered."
     )]
-    private async ValueTask<Frame?> AnswerAsync(PendingRequest request)
+    private async ValueTask<Frame?> ExecuteAsync(PendingRequest request)
     {
         try
         {
             request.Token.ThrowIfCancellationRequested();
-            return await HostRequests.AnswerAsync(request.Frame, app, host, request.Token);
+            return await HostRequests.HandleAsync(request.Frame, app, host, request.Token);
         }
         catch (InvocationRefusedException e)
         {
-            Note(e.Status);
-            return Refusal(StatusMap.ToWire(e.Status), e.Message);
+            RecordRejection(e.Status);
+            return CreateRejection(StatusMap.ToWire(e.Status), e.Message);
         }
         catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
         {
-            return Refusal(Status.BadPayload, e.Message);
+            return CreateRejection(Status.BadPayload, e.Message);
         }
         catch (OperationCanceledException)
         {
-            return Refusal(Status.Cancelled, "The request was cancelled, or its call has ended.");
+            return CreateRejection(
+                Status.Cancelled,
+                "The request was cancelled, or its call has ended."
+            );
         }
         catch (Exception e)
         {
-            return Refusal(Status.Failed, e.Message);
+            return CreateRejection(Status.Failed, e.Message);
         }
     }
 
-    private void Note(InvocationStatus refusal)
+    private void RecordRejection(InvocationStatus refusal)
     {
         lock (_gate)
         {
-            _refusals ??= [];
-            _refusals.Remove(refusal);
-            _refusals.Add(refusal);
+            _rejections ??= [];
+            _rejections.Remove(refusal);
+            _rejections.Add(refusal);
         }
     }
 
-    private static Frame Refusal(Status status, string error) =>
+    private static Frame CreateRejection(Status status, string error) =>
         new()
         {
             Refusal = new Refusal { Status = status, Error = error },

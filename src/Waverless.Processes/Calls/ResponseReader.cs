@@ -9,11 +9,11 @@ internal static class ResponseReader
     /// <summary>
     /// Returns the reason why a response is invalid, or null if the response is valid.
     /// </summary>
-    public static string? Refuse(Result result) =>
+    public static string? Validate(Result result) =>
         result.HttpStatus is not 0 and (< 200 or > 599)
             ? $"its response has the HTTP status {result.HttpStatus}; expected 200 to 599."
         : result.Headers.FirstOrDefault(header => !HeaderRules.IsName(header.Name)) is { } unnamed
-            ? $"its response has a header with the invalid name '{Show(unnamed.Name)}'."
+            ? $"its response has a header with the invalid name '{Sanitize(unnamed.Name)}'."
         : result.Headers.FirstOrDefault(header => !HeaderRules.IsValue(header.Value)) is { } wrong
             ? $"its response header '{wrong.Name}' contains characters that are not printable "
                 + "ASCII; expected an encoded value."
@@ -46,6 +46,6 @@ internal static class ResponseReader
         };
     }
 
-    private static string Show(string name) =>
+    private static string Sanitize(string name) =>
         string.Concat(name.Take(80).Select(one => char.IsControl(one) ? '\uFFFD' : one));
 }

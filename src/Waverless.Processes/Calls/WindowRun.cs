@@ -34,7 +34,7 @@ internal static class WindowRun
             }
 
             window.Begin(item);
-            var result = await run.AskAsync(connection, item, ct);
+            var result = await run.CallAsync(connection, item, ct);
             if (result.Status is InvocationStatus.Failed or InvocationStatus.BadPayload)
             {
                 item.Fail(result.Error ?? "The function failed.");

@@ -8,5 +8,5 @@ namespace Waverless.Processes.Checkpoints;
 internal sealed class CheckpointException(string message, bool isProcessSound = true)
     : Exception(message)
 {
-    public bool IsProcessSound => isProcessSound;
+    public bool IsProcessUsable => isProcessSound;
 }

@@ -36,7 +36,7 @@ internal sealed class CheckpointedSource(
 {
     // Restored processes read the node's address from one shared file, so only one process is restored
     // at a time.
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _semaphore = new(1);
     private volatile State _state = plan.Variables.ContainsKey(RestoreFile.Variable)
         ? State.Untried
         : State.GivenUp;
@@ -57,8 +57,8 @@ internal sealed class CheckpointedSource(
             return restored;
         }
 
-        var mayBeSaved = await MayBeSavedAsync();
-        var anew = mayBeSaved ? checkpointer.Starting(plan, folder.Image) : plan;
+        var mayBeSaved = await CanSaveAsync();
+        var anew = mayBeSaved ? checkpointer.GetStartPlan(plan, folder.Image) : plan;
         // A process that may be checkpointed does not use the files that speed up normal starts,
         // because those files can change after the checkpoint.
         var instance =
@@ -73,16 +73,16 @@ internal sealed class CheckpointedSource(
         return instance;
     }
 
-    public bool Wants(ProcessInstance idle) =>
+    public bool CanOptimize(ProcessInstance idle) =>
         _state == State.Untried
         && idle.Connection.Hello.Checkpoints
         && checkpointer.ProbeAsync() is { IsCompletedSuccessfully: true, Result: null };
 
-    public async Task<ProcessInstance> LearnAsync(ProcessInstance idle, CancellationToken ct)
+    public async Task<ProcessInstance> OptimizeAsync(ProcessInstance idle, CancellationToken ct)
     {
         // Kill the process on cancellation, because no other code can stop it while this method runs.
         await using var ending = ct.UnsafeRegister(left => ((ProcessInstance)left!).Kill(), idle);
-        await _turn.WaitAsync(ct);
+        await _semaphore.WaitAsync(ct);
         try
         {
             if (await SaveAsync(idle, ct) is { } same)
@@ -104,7 +104,7 @@ internal sealed class CheckpointedSource(
         }
         finally
         {
-            _turn.Release();
+            _semaphore.Release();
         }
 
         return await StartAsync(ct);
@@ -112,7 +112,7 @@ internal sealed class CheckpointedSource(
 
     public async ValueTask DisposeAsync()
     {
-        _turn.Dispose();
+        _semaphore.Dispose();
         if (learned is not null)
         {
             await learned.DisposeAsync();
@@ -122,7 +122,10 @@ internal sealed class CheckpointedSource(
     /// <summary>Looks for a checkpoint that an earlier run of the node created.</summary>
     private void FindImage()
     {
-        if (_state == State.Untried && Seal.Holds(folder.Image, checkpointer.Use, isThorough: true))
+        if (
+            _state == State.Untried
+            && Seal.IsValid(folder.Image, checkpointer.CompatibilityKey, isThorough: true)
+        )
         {
             _state = State.Made;
         }
@@ -134,12 +137,12 @@ internal sealed class CheckpointedSource(
 
     private async Task<ProcessInstance?> TryRestoreAsync(CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _semaphore.WaitAsync(ct);
         try
         {
-            return Seal.Holds(folder.Image, checkpointer.Use, isThorough: false)
+            return Seal.IsValid(folder.Image, checkpointer.CompatibilityKey, isThorough: false)
                 ? await starter.RestoreAsync(
-                    checkpointer.Restoring(plan, folder.Image),
+                    checkpointer.GetRestorePlan(plan, folder.Image),
                     folder.RestoreFile,
                     ct
                 )
@@ -154,7 +157,7 @@ internal sealed class CheckpointedSource(
         }
         finally
         {
-            _turn.Release();
+            _semaphore.Release();
         }
     }
 
@@ -167,7 +170,7 @@ internal sealed class CheckpointedSource(
         var since = Stopwatch.GetTimestamp();
         var session = idle.Connection.Session;
         var isReady = await PrepareAsync(idle, ct);
-        var process = idle.Leave();
+        var process = idle.Detach();
         bool isSaved;
         try
         {
@@ -175,7 +178,7 @@ internal sealed class CheckpointedSource(
             {
                 throw new CheckpointException(
                     "the process did not become ready for the checkpoint within "
-                        + $"{options.StopTimeout}.{process.LastWords}"
+                        + $"{options.StopTimeout}.{process.ExitDetails}"
                 );
             }
 
@@ -194,7 +197,7 @@ internal sealed class CheckpointedSource(
             return null;
         }
 
-        var instance = await starter.MeetAgainAsync(process, folder.RestoreFile, ct);
+        var instance = await starter.ReconnectAsync(process, folder.RestoreFile, ct);
         if (isSaved)
         {
             Log.CheckpointMade(log, plan.App, Stopwatch.GetElapsedTime(since).TotalMilliseconds);
@@ -211,14 +214,14 @@ internal sealed class CheckpointedSource(
         try
         {
             await checkpointer.SaveAsync(session, folder.Image, options.CheckpointTimeout, ct);
-            Seal.Write(folder.Image, checkpointer.Use);
+            Seal.Write(folder.Image, checkpointer.CompatibilityKey);
             _state = State.Made;
             metrics.CheckpointMade();
             return true;
         }
         catch (Exception e)
             when (e
-                    is CheckpointException { IsProcessSound: true }
+                    is CheckpointException { IsProcessUsable: true }
                         or IOException
                         or UnauthorizedAccessException
                 && !process.Exited.IsCompleted
@@ -231,7 +234,7 @@ internal sealed class CheckpointedSource(
         }
     }
 
-    private async Task<bool> MayBeSavedAsync() =>
+    private async Task<bool> CanSaveAsync() =>
         _state == State.Untried && await checkpointer.ProbeAsync() is null;
 
     /// <summary>

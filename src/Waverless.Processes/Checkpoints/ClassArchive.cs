@@ -17,52 +17,53 @@ internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartF
     /// Compatibility key that is stored with the archive. The key is constant, because the JVM itself
     /// checks whether an archive matches the JVM's version.
     /// </summary>
-    private const string Use = "classes";
+    private const string CompatibilityKey = "classes";
 
-    private static readonly TimeSpan _longest = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _dumpTimeout = TimeSpan.FromMinutes(5);
     private static readonly string? _nice = SystemProgram.Find("nice");
 
     // Creating an archive needs about one second of processor time and 200 MB of memory, so only one
     // archive is created at a time.
-    private static readonly SemaphoreSlim _turn = new(1);
+    private static readonly SemaphoreSlim _semaphore = new(1);
 
     private readonly string _path = Path.Combine(folder.Classes, "app.jsa");
 
     public string Root => folder.Classes;
 
-    public bool NeedsEnd => false;
+    public bool IsWrittenOnExit => false;
 
     public IReadOnlyList<string> Find() =>
-        Seal.Holds(folder.Classes, Use, isThorough: true)
+        Seal.IsValid(folder.Classes, CompatibilityKey, isThorough: true)
             ? [.. Directory.EnumerateFiles(folder.Classes)]
             : [];
 
-    public StartPlan Learning(StartPlan start) => With(start, $"-XX:DumpLoadedClassList={List}");
+    public StartPlan GetRecordingPlan(StartPlan start) =>
+        With(start, $"-XX:DumpLoadedClassList={ClassListPath}");
 
     /// <summary>
     /// Adds the options that use the archive. The JVM's messages about the archive are disabled,
     /// because they do not belong in the app's log.
     /// </summary>
-    public StartPlan Using(StartPlan start) =>
+    public StartPlan GetCachedPlan(StartPlan start) =>
         With(start, $"-XX:SharedArchiveFile={_path}", "-Xlog:cds=off", "-Xlog:cds+dynamic=off");
 
     public async Task<bool> MakeAsync(CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _semaphore.WaitAsync(ct);
         try
         {
             AppFolder.Remove(folder.Classes);
             AppFolder.Create(folder.Classes);
             await CutListAsync(ct);
-            var result = await ToolRunner.RunAsync(Dump(), _longest, ct);
-            File.Delete(List);
-            if (result.Code != 0 || !File.Exists(Unfinished))
+            var result = await ToolRunner.RunAsync(CreateDumpPlan(), _dumpTimeout, ct);
+            File.Delete(ClassListPath);
+            if (result.Code != 0 || !File.Exists(TemporaryPath))
             {
                 return false;
             }
 
-            File.Move(Unfinished, _path);
-            Seal.Write(folder.Classes, Use);
+            File.Move(TemporaryPath, _path);
+            Seal.Write(folder.Classes, CompatibilityKey);
             return true;
         }
         catch (TimeoutException)
@@ -71,13 +72,13 @@ internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartF
         }
         finally
         {
-            _turn.Release();
+            _semaphore.Release();
         }
     }
 
-    public void Take(string fetched)
+    public void Install(string fetched)
     {
-        if (!Seal.Holds(fetched, Use, isThorough: false))
+        if (!Seal.IsValid(fetched, CompatibilityKey, isThorough: false))
         {
             throw new InvalidDataException("The files are not a class archive.");
         }
@@ -86,9 +87,9 @@ internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartF
         Directory.Move(fetched, folder.Classes);
     }
 
-    private string List => Path.Combine(folder.Path, "loaded-classes");
+    private string ClassListPath => Path.Combine(folder.Path, "loaded-classes");
 
-    private string Unfinished => $"{_path}.new";
+    private string TemporaryPath => $"{_path}.new";
 
     private static StartPlan With(StartPlan start, params string[] options) =>
         start with
@@ -102,19 +103,19 @@ internal sealed class ClassArchive(StartPlan plan, StartFolder folder) : IStartF
     /// </summary>
     private async Task CutListAsync(CancellationToken ct)
     {
-        var listed = await File.ReadAllTextAsync(List, ct);
-        File.Delete(List);
-        await File.WriteAllTextAsync(List, listed[..(listed.LastIndexOf('\n') + 1)], ct);
+        var listed = await File.ReadAllTextAsync(ClassListPath, ct);
+        File.Delete(ClassListPath);
+        await File.WriteAllTextAsync(ClassListPath, listed[..(listed.LastIndexOf('\n') + 1)], ct);
     }
 
-    private StartPlan Dump()
+    private StartPlan CreateDumpPlan()
     {
         string[] arguments =
         [
             .. plan.Arguments.SkipLast(2),
             "-Xshare:dump",
-            $"-XX:SharedClassListFile={List}",
-            $"-XX:SharedArchiveFile={Unfinished}",
+            $"-XX:SharedClassListFile={ClassListPath}",
+            $"-XX:SharedArchiveFile={TemporaryPath}",
             "-cp",
             plan.Arguments[^1],
         ];

@@ -15,20 +15,20 @@ internal sealed class CompiledScripts(string root, Func<string, bool> isOne, boo
 {
     public string Root => root;
 
-    public bool NeedsEnd => needsEnd;
+    public bool IsWrittenOnExit => needsEnd;
 
     public IReadOnlyList<string> Find() =>
         Directory.Exists(root)
             ? [.. Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories).Where(isOne)]
             : [];
 
-    public StartPlan Learning(StartPlan plan) => plan;
+    public StartPlan GetRecordingPlan(StartPlan plan) => plan;
 
-    public StartPlan Using(StartPlan plan) => plan;
+    public StartPlan GetCachedPlan(StartPlan plan) => plan;
 
     public Task<bool> MakeAsync(CancellationToken ct) => Task.FromResult(Find().Count > 0);
 
-    public void Take(string folder)
+    public void Install(string folder)
     {
         foreach (var file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
         {

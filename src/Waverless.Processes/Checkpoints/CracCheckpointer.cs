@@ -16,18 +16,18 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
     private const string CheckpointTo = "-XX:CRaCCheckpointTo=";
     private const string RestoreFrom = "-XX:CRaCRestoreFrom=";
 
-    private static readonly TimeSpan _longest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _probeTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Maximum time between the end of <c>jcmd</c> and the end of the process after a successful
     /// checkpoint.
     /// </summary>
-    private static readonly TimeSpan _end = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _exitTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private Task<string?>? _probe;
 
-    public string Use { get; } = $"CRaC {StartKey.FileStamp(java)}";
+    public string CompatibilityKey { get; } = $"CRaC {StartKey.FileStamp(java)}";
 
     public bool EndsProcess => true;
 
@@ -35,11 +35,11 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
     {
         lock (_gate)
         {
-            return _probe ??= TellAsync();
+            return _probe ??= ProbeAndLogAsync();
         }
     }
 
-    public StartPlan Starting(StartPlan plan, string folder) =>
+    public StartPlan GetStartPlan(StartPlan plan, string folder) =>
         plan with
         {
             Arguments = [CheckpointTo + folder, .. plan.Arguments],
@@ -52,7 +52,13 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
         ToolResult result;
         try
         {
-            result = await ToolRunner.RunAsync(folder, Tool("jcmd"), arguments, patience, ct);
+            result = await ToolRunner.RunAsync(
+                folder,
+                GetToolPath("jcmd"),
+                arguments,
+                patience,
+                ct
+            );
         }
         catch (TimeoutException)
         {
@@ -64,18 +70,22 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
 
         // 'jcmd' reports a lost connection even after a successful checkpoint. The checkpoint
         // therefore counts as successful if the app's process exits.
-        for (var waited = TimeSpan.Zero; IsThere(process); waited += TimeSpan.FromMilliseconds(20))
+        for (
+            var waited = TimeSpan.Zero;
+            ProcessExists(process);
+            waited += TimeSpan.FromMilliseconds(20)
+        )
         {
-            if (waited >= _end)
+            if (waited >= _exitTimeout)
             {
-                throw new CheckpointException($"the JDK could not create it.{result.Words}");
+                throw new CheckpointException($"the JDK could not create it.{result.Output}");
             }
 
             await Task.Delay(20, ct);
         }
     }
 
-    public StartPlan Restoring(StartPlan plan, string folder) =>
+    public StartPlan GetRestorePlan(StartPlan plan, string folder) =>
         plan with
         {
             Arguments = [RestoreFrom + folder],
@@ -83,19 +93,19 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
 
     public string? RestoreError(string folder) => null;
 
-    private async Task<string?> TellAsync()
+    private async Task<string?> ProbeAndLogAsync()
     {
         // A JDK without CRaC rejects the checkpoint option and exits with an error.
         string[] arguments = [CheckpointTo + Path.GetTempPath(), "-version"];
         string? obstacle;
         try
         {
-            var result = await ToolRunner.RunAsync("/", java, arguments, _longest, default);
-            obstacle = result.Code == 0 ? null : $"the JDK does not support CRaC.{result.Words}";
+            var result = await ToolRunner.RunAsync("/", java, arguments, _probeTimeout, default);
+            obstacle = result.Code == 0 ? null : $"the JDK does not support CRaC.{result.Output}";
         }
         catch (TimeoutException)
         {
-            obstacle = $"'java -version' did not end within {_longest}.";
+            obstacle = $"'java -version' did not end within {_probeTimeout}.";
         }
 
         if (obstacle is null)
@@ -110,12 +120,12 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
     /// Returns the path of a JDK tool in the same folder as <c>java</c>. If <c>java</c> is a symbolic
     /// link, the folder of its target is used.
     /// </summary>
-    private string Tool(string name)
+    private string GetToolPath(string name)
     {
         var real = File.ResolveLinkTarget(java, returnFinalTarget: true)?.FullName ?? java;
         return Path.Combine(Path.GetDirectoryName(real)!, name);
     }
 
-    private static bool IsThere(int process) =>
+    private static bool ProcessExists(int process) =>
         Directory.Exists(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}"));
 }

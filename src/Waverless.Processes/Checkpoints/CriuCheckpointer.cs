@@ -27,7 +27,7 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     /// A random address would add no security, because all restored processes would share it. The
     /// first option makes older JVMs ignore unknown options.
     /// </remarks>
-    private static readonly string[] _java =
+    private static readonly string[] _jvmOptions =
     [
         "-XX:+IgnoreUnrecognizedVMOptions",
         "-XX:+UnlockDiagnosticVMOptions",
@@ -44,7 +44,7 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
 
     // A checkpoint is valid only until the machine restarts, because clocks that count from the
     // start of the machine would otherwise run backwards.
-    public string Use { get; } =
+    public string CompatibilityKey { get; } =
         _criu is not null && File.Exists(BootId)
             ? $"{File.ReadAllText(BootId).Trim()} {StartKey.FileStamp(_criu)}"
             : "";
@@ -55,22 +55,22 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     {
         lock (_gate)
         {
-            return _probe ??= TellAsync();
+            return _probe ??= ProbeAndLogAsync();
         }
     }
 
-    public StartPlan Starting(StartPlan plan, string folder) =>
+    public StartPlan GetStartPlan(StartPlan plan, string folder) =>
         Path.GetFileName(plan.Program) == "java"
             ? plan with
             {
-                Arguments = [.. _java, .. plan.Arguments],
+                Arguments = [.. _jvmOptions, .. plan.Arguments],
             }
             : plan;
 
     public async Task SaveAsync(int process, string folder, TimeSpan patience, CancellationToken ct)
     {
         AppFolder.Create(folder);
-        var outputs = Outputs.Of(process);
+        var outputs = OutputPipes.Of(process);
         string[] arguments =
         [
             "dump",
@@ -86,7 +86,8 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
             var (code, words) = await ToolRunner.RunAsync(folder, _criu!, arguments, patience, ct);
             if (code != 0)
             {
-                var reason = CriuLog.Reason(folder, "dump.log") ?? $"exit code {code}.{words}";
+                var reason =
+                    CriuLog.ReadFirstError(folder, "dump.log") ?? $"exit code {code}.{words}";
                 throw new CheckpointException($"criu: {reason}");
             }
         }
@@ -103,7 +104,7 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
         outputs.Write(folder);
     }
 
-    public StartPlan Restoring(StartPlan plan, string folder) =>
+    public StartPlan GetRestorePlan(StartPlan plan, string folder) =>
         plan with
         {
             Program = _unshare!,
@@ -118,16 +119,16 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
                 $"--images-dir={folder}",
                 "--manage-cgroups=ignore",
                 "--log-file=restore.log",
-                .. Outputs.Read(folder).InheritArguments(),
+                .. OutputPipes.Read(folder).InheritArguments(),
             ],
             Variables = SystemProgram.Variables,
         };
 
-    public string? RestoreError(string folder) => CriuLog.Reason(folder, "restore.log");
+    public string? RestoreError(string folder) => CriuLog.ReadFirstError(folder, "restore.log");
 
-    private async Task<string?> TellAsync()
+    private async Task<string?> ProbeAndLogAsync()
     {
-        var obstacle = await TryOnceAsync();
+        var obstacle = await RunTrialOnceAsync();
         if (obstacle is null)
         {
             Log.CheckpointsWork(log);
@@ -140,15 +141,15 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
         return obstacle;
     }
 
-    private static Task<string?> TryOnceAsync()
+    private static Task<string?> RunTrialOnceAsync()
     {
         lock (_trialGate)
         {
-            return _trial ??= Task.Run(TryAsync);
+            return _trial ??= Task.Run(RunTrialAsync);
         }
     }
 
-    private static async Task<string?> TryAsync() =>
+    private static async Task<string?> RunTrialAsync() =>
         !OperatingSystem.IsLinux() ? "CRIU requires Linux."
         : _criu is null ? "CRIU is not installed."
         : _unshare is null ? "The program 'unshare' (package util-linux) is not installed."
@@ -161,15 +162,15 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
 /// </summary>
 /// <param name="Standard">Name of the standard output pipe, in the kernel's format.</param>
 /// <param name="Error">Name of the standard error pipe, in the same format.</param>
-internal readonly record struct Outputs(string Standard, string Error)
+internal readonly record struct OutputPipes(string Standard, string Error)
 {
     private const string FileName = "waverless-outputs";
 
     /// <summary>Returns the pipes of a running process.</summary>
-    public static Outputs Of(int process) => new(NameOf(process, 1), NameOf(process, 2));
+    public static OutputPipes Of(int process) => new(NameOf(process, 1), NameOf(process, 2));
 
     /// <summary>Reads the names of the output pipes from the folder of a checkpoint.</summary>
-    public static Outputs Read(string folder)
+    public static OutputPipes Read(string folder)
     {
         var lines = File.ReadAllLines(Path.Combine(folder, FileName));
         return new(lines[0], lines[1]);

@@ -9,7 +9,7 @@ namespace Waverless.Processes.Checkpoints;
 /// </summary>
 internal static class CriuProbe
 {
-    private static readonly TimeSpan _longest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Creates a checkpoint of a small process and restores it.</summary>
     /// <returns>Reason for the failure. Null if the test succeeded.</returns>
@@ -19,7 +19,7 @@ internal static class CriuProbe
         try
         {
             var none = CancellationToken.None;
-            var (code, words) = await ToolRunner.RunAsync(folder, criu, ["check"], _longest, none);
+            var (code, words) = await ToolRunner.RunAsync(folder, criu, ["check"], _timeout, none);
             return code == 0
                 ? await TryAsync(checkpointer, folder)
                 : $"'criu check' failed.{words}";
@@ -52,21 +52,21 @@ internal static class CriuProbe
         var number = new TaskCompletionSource<string>();
         using (var first = GuardedProcess.Start(plan, null, (line, _) => number.TrySetResult(line)))
         {
-            var told = await number.Task.WaitAsync(_longest);
+            var told = await number.Task.WaitAsync(_timeout);
             var pid = int.Parse(told, null);
-            await checkpointer.SaveAsync(pid, image, _longest, CancellationToken.None);
+            await checkpointer.SaveAsync(pid, image, _timeout, CancellationToken.None);
             first.Kill();
             await first.Exited;
         }
 
         var answer = "";
-        var restoring = checkpointer.Restoring(plan, image);
+        var restoring = checkpointer.GetRestorePlan(plan, image);
         using var second = GuardedProcess.Start(restoring, null, (line, _) => answer += line);
         await File.WriteAllTextAsync(Path.Combine(folder, "go"), "");
-        await second.Exited.WaitAsync(_longest);
+        await second.Exited.WaitAsync(_timeout);
         return answer == "restored"
             ? null
             : "a test process could not be restored: "
-                + (CriuLog.Reason(image, "restore.log") ?? answer);
+                + (CriuLog.ReadFirstError(image, "restore.log") ?? answer);
     }
 }

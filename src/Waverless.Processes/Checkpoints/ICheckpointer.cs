@@ -10,7 +10,7 @@ internal interface ICheckpointer
     /// <summary>
     /// Key that identifies the tool version and machine state for which a checkpoint is valid.
     /// </summary>
-    string Use { get; }
+    string CompatibilityKey { get; }
 
     /// <summary>Whether a process ends when its checkpoint is created.</summary>
     bool EndsProcess { get; }
@@ -24,7 +24,7 @@ internal interface ICheckpointer
     /// <summary>Returns the command that starts a process with support for checkpoints.</summary>
     /// <param name="plan">Command for a normal start.</param>
     /// <param name="folder">Folder for the checkpoint.</param>
-    StartPlan Starting(StartPlan plan, string folder);
+    StartPlan GetStartPlan(StartPlan plan, string folder);
 
     /// <summary>Creates a checkpoint of a process and its child processes.</summary>
     /// <param name="process">Id of the root process, which is the session leader.</param>
@@ -37,7 +37,7 @@ internal interface ICheckpointer
     /// <summary>Returns the command that restores a process from a checkpoint.</summary>
     /// <param name="plan">Command that started the original process.</param>
     /// <param name="folder">Folder with the checkpoint.</param>
-    StartPlan Restoring(StartPlan plan, string folder);
+    StartPlan GetRestorePlan(StartPlan plan, string folder);
 
     /// <summary>
     /// Returns the reason why the last restore from a folder failed. Null if it is unknown.

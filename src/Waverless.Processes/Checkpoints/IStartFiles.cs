@@ -13,7 +13,7 @@ internal interface IStartFiles
     string Root { get; }
 
     /// <summary>Whether the startup cache files are written only when the process ends.</summary>
-    bool NeedsEnd { get; }
+    bool IsWrittenOnExit { get; }
 
     /// <summary>
     /// Returns the paths of the startup cache files. Empty if the files are missing or incomplete.
@@ -23,10 +23,10 @@ internal interface IStartFiles
     /// <summary>
     /// Returns a command that starts the app and records the data for the startup cache files.
     /// </summary>
-    StartPlan Learning(StartPlan plan);
+    StartPlan GetRecordingPlan(StartPlan plan);
 
     /// <summary>Returns a command that starts the app with the startup cache files.</summary>
-    StartPlan Using(StartPlan plan);
+    StartPlan GetCachedPlan(StartPlan plan);
 
     /// <summary>
     /// Creates the startup cache files from the recorded data while the app is running. Returns
@@ -39,5 +39,5 @@ internal interface IStartFiles
     /// <exception cref="InvalidDataException">
     /// The folder does not contain the expected files.
     /// </exception>
-    void Take(string folder);
+    void Install(string folder);
 }

@@ -41,7 +41,7 @@ internal static class Seal
     /// <param name="isThorough">
     /// Whether to compare the hashes of the files. Otherwise only their lengths are compared.
     /// </param>
-    public static bool Holds(string folder, string use, bool isThorough)
+    public static bool IsValid(string folder, string use, bool isThorough)
     {
         try
         {
@@ -49,7 +49,7 @@ internal static class Seal
             return File.Exists(path)
                 && File.ReadAllLines(path) is [var first, .. var files]
                 && first == use
-                && files.All(file => IsThere(folder, file.Split(' ', 3), isThorough));
+                && files.All(file => FileMatches(folder, file.Split(' ', 3), isThorough));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -57,7 +57,7 @@ internal static class Seal
         }
     }
 
-    private static bool IsThere(string folder, string[] line, bool isThorough) =>
+    private static bool FileMatches(string folder, string[] line, bool isThorough) =>
         line is [var length, var hash, var name]
         && new FileInfo(Path.Combine(folder, name)) is { Exists: true } file
         && file.Length.ToString(CultureInfo.InvariantCulture) == length

@@ -89,7 +89,7 @@ internal sealed class SharedStartFiles(Func<IKvStore?> metadata, ILogger log)
     /// <param name="file">Path of the archive.</param>
     /// <param name="ct">Cancels the upload and deletes its incomplete data.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public async Task OfferAsync(string app, string use, string file, CancellationToken ct)
+    public async Task UploadAsync(string app, string use, string file, CancellationToken ct)
     {
         if (metadata() is not { } store || new FileInfo(file).Length > BytesMax)
         {

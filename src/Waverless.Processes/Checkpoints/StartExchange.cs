@@ -29,8 +29,8 @@ internal sealed class StartExchange(
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public async Task<bool> TryFetchAsync(IStartFiles files, CancellationToken ct)
     {
-        var packed = folder.At("fetched.zip");
-        var unpacked = folder.At("fetched");
+        var packed = folder.GetPath("fetched.zip");
+        var unpacked = folder.GetPath("fetched");
         try
         {
             if (!await cluster.TryFetchAsync(app, use, packed, ct))
@@ -39,8 +39,8 @@ internal sealed class StartExchange(
             }
 
             var date = PackedFiles.Unpack(packed, unpacked);
-            files.Take(unpacked);
-            folder.Date(version, date);
+            files.Install(unpacked);
+            folder.SetTimestamp(version, date);
             return true;
         }
         catch (InvalidDataException e)
@@ -56,22 +56,22 @@ internal sealed class StartExchange(
     }
 
     /// <summary>Logs that the app's next process will start with the downloaded files.</summary>
-    public void Tell() => Log.StartFilesFetched(log, app);
+    public void LogFetched() => Log.StartFilesFetched(log, app);
 
     /// <summary>Shares the start files that this node has created with the other nodes.</summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
-    public async Task OfferAsync(IStartFiles files, CancellationToken ct)
+    public async Task UploadAsync(IStartFiles files, CancellationToken ct)
     {
         if (!cluster.IsShared)
         {
             return;
         }
 
-        var packed = folder.At("offered.zip");
+        var packed = folder.GetPath("offered.zip");
         try
         {
-            PackedFiles.Pack(files.Root, files.Find(), folder.DateOf(), packed);
-            await cluster.OfferAsync(app, use, packed, ct);
+            PackedFiles.Pack(files.Root, files.Find(), folder.GetTimestamp(), packed);
+            await cluster.UploadAsync(app, use, packed, ct);
         }
         finally
         {

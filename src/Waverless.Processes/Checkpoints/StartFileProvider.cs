@@ -16,27 +16,27 @@ internal sealed class StartFileProvider : IAsyncDisposable
     /// Interval between checks for a completed call. Also the initial delay between attempts to
     /// download the cache files that another node has created.
     /// </summary>
-    private static readonly TimeSpan _look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan _longestPause = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(5);
 
     /// <summary>
     /// Maximum number of checks for a completed call. After the last check, the cache files are
-    /// created anyway, unless <see cref="IStartFiles.NeedsEnd"/> is true.
+    /// created anyway, unless <see cref="IStartFiles.IsWrittenOnExit"/> is true.
     /// </summary>
-    private const int LooksMax = 10;
+    private const int ChecksMax = 10;
 
     private readonly IStartFiles _files;
     private readonly StartExchange _exchange;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _closing = new();
-    private readonly TaskCompletionSource _hasLearned = new(
+    private readonly TaskCompletionSource _recorded = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly Task<bool> _search;
-    private readonly Task _keeping;
-    private volatile bool _isThere;
-    private int _isLearning;
+    private readonly Task _backgroundTask;
+    private volatile bool _hasFiles;
+    private int _isRecording;
 
     /// <summary>Creates the provider and starts preparing the files in the background.</summary>
     /// <param name="files">Files to provide.</param>
@@ -45,8 +45,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     public StartFileProvider(IStartFiles files, StartExchange exchange, TimeProvider time)
     {
         (_files, _exchange, _time) = (files, exchange, time);
-        _search = Task.Run(Search);
-        _keeping = Task.Run(KeepAsync);
+        _search = Task.Run(HasExistingFiles);
+        _backgroundTask = Task.Run(RunAsync);
     }
 
     /// <summary>
@@ -58,25 +58,25 @@ internal sealed class StartFileProvider : IAsyncDisposable
         Func<StartPlan, Task<ProcessInstance>> start
     )
     {
-        if (_isThere || await _search)
+        if (_hasFiles || await _search)
         {
-            return await start(_files.Using(plan));
+            return await start(_files.GetCachedPlan(plan));
         }
 
-        if (Interlocked.Exchange(ref _isLearning, 1) != 0)
+        if (Interlocked.Exchange(ref _isRecording, 1) != 0)
         {
             return await start(plan);
         }
 
         try
         {
-            var instance = await start(_files.Learning(plan));
-            _ = LearnAsync(instance);
+            var instance = await start(_files.GetRecordingPlan(plan));
+            _ = WaitForWarmupAsync(instance);
             return instance;
         }
         catch
         {
-            Volatile.Write(ref _isLearning, 0);
+            Volatile.Write(ref _isRecording, 0);
             throw;
         }
     }
@@ -84,7 +84,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync();
-        await _keeping;
+        await _backgroundTask;
         _closing.Dispose();
     }
 
@@ -92,30 +92,30 @@ internal sealed class StartFileProvider : IAsyncDisposable
     /// Waits until a process has warmed up or exited, so that files that speed up later starts can be
     /// created from its run.
     /// </summary>
-    private async Task LearnAsync(ProcessInstance instance)
+    private async Task WaitForWarmupAsync(ProcessInstance instance)
     {
         for (var looks = 0; !instance.Exited.IsCompleted; looks++)
         {
-            var isEnough = instance.Connection.HasAnswered || looks >= LooksMax;
-            await Task.WhenAny(instance.Exited, Task.Delay(_look, _time));
-            if (isEnough && !_files.NeedsEnd)
+            var isEnough = instance.Connection.HasCompletedCall || looks >= ChecksMax;
+            await Task.WhenAny(instance.Exited, Task.Delay(_checkInterval, _time));
+            if (isEnough && !_files.IsWrittenOnExit)
             {
-                _hasLearned.TrySetResult();
+                _recorded.TrySetResult();
                 return;
             }
         }
 
-        if (instance.Connection.HasAnswered)
+        if (instance.Connection.HasCompletedCall)
         {
-            _hasLearned.TrySetResult();
+            _recorded.TrySetResult();
         }
         else
         {
-            Volatile.Write(ref _isLearning, 0);
+            Volatile.Write(ref _isRecording, 0);
         }
     }
 
-    private async Task KeepAsync()
+    private async Task RunAsync()
     {
         try
         {
@@ -134,28 +134,28 @@ internal sealed class StartFileProvider : IAsyncDisposable
 
     private async Task ProvideAsync(CancellationToken ct)
     {
-        for (var pause = _look; ; pause = pause < _longestPause ? pause * 2 : pause)
+        for (var pause = _checkInterval; ; pause = pause < _maxRetryDelay ? pause * 2 : pause)
         {
             // Read the flag before the download. This guarantees one last download attempt before
             // this node creates the files itself.
-            var canMake = _hasLearned.Task.IsCompleted;
-            if (_isThere = await _exchange.TryFetchAsync(_files, ct))
+            var canMake = _recorded.Task.IsCompleted;
+            if (_hasFiles = await _exchange.TryFetchAsync(_files, ct))
             {
-                _exchange.Tell();
+                _exchange.LogFetched();
                 return;
             }
 
             if (canMake)
             {
-                if (_isThere = await _files.MakeAsync(ct))
+                if (_hasFiles = await _files.MakeAsync(ct))
                 {
-                    await _exchange.OfferAsync(_files, ct);
+                    await _exchange.UploadAsync(_files, ct);
                 }
 
                 return;
             }
 
-            await Task.WhenAny(_hasLearned.Task, Task.Delay(pause, _time, ct));
+            await Task.WhenAny(_recorded.Task, Task.Delay(pause, _time, ct));
             ct.ThrowIfCancellationRequested();
         }
     }
@@ -163,7 +163,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
     /// <summary>
     /// Returns whether start files already exist, for example from before a restart of the node.
     /// </summary>
-    private bool Search()
+    private bool HasExistingFiles()
     {
         try
         {

@@ -23,13 +23,13 @@ internal sealed class StartFolder(string path)
     /// </summary>
     public string Compiled => System.IO.Path.Combine(path, "compiled");
 
-    private string Mark => At("date");
+    private string TimestampFile => GetPath("date");
 
     /// <summary>File that a restored process waits for.</summary>
     public string RestoreFile => System.IO.Path.Combine(path, "restore");
 
     /// <summary>Returns the path of a temporary file or folder.</summary>
-    public string At(string name) => System.IO.Path.Combine(path, name);
+    public string GetPath(string name) => System.IO.Path.Combine(path, name);
 
     /// <summary>
     /// Restores the modification time that the app's files had when the first process read them. The
@@ -37,20 +37,20 @@ internal sealed class StartFolder(string path)
     /// </summary>
     /// <param name="version">Folder with the files of the app version.</param>
     /// <param name="artifact">Path of the app's artifact in this folder.</param>
-    public void Date(string version, string artifact)
+    public void SetTimestamp(string version, string artifact)
     {
         var unpacked = File.GetLastWriteTimeUtc(System.IO.Path.Combine(version, artifact));
-        Date(version, File.Exists(Mark) ? DateOf() : unpacked);
+        SetTimestamp(version, File.Exists(TimestampFile) ? GetTimestamp() : unpacked);
     }
 
     /// <summary>
     /// Sets the modification time of all files of an app version. Also saves this time, so that it
     /// can be restored after the node restarts.
     /// </summary>
-    public void Date(string version, DateTime time)
+    public void SetTimestamp(string version, DateTime time)
     {
-        File.WriteAllText(Mark, "");
-        File.SetLastWriteTimeUtc(Mark, time);
+        File.WriteAllText(TimestampFile, "");
+        File.SetLastWriteTimeUtc(TimestampFile, time);
         foreach (var file in Directory.EnumerateFiles(version, "*", SearchOption.AllDirectories))
         {
             File.SetLastWriteTimeUtc(file, time);
@@ -58,7 +58,7 @@ internal sealed class StartFolder(string path)
     }
 
     /// <summary>Returns the stored modification time of the app's files.</summary>
-    public DateTime DateOf() => File.GetLastWriteTimeUtc(Mark);
+    public DateTime GetTimestamp() => File.GetLastWriteTimeUtc(TimestampFile);
 
     /// <summary>
     /// Deletes the checkpoint and the restore file. The restore file contains the address that a

@@ -53,7 +53,7 @@ internal static class StartKey
     /// may get the same key, because runtimes such as the JVM silently ignore incompatible files.
     /// </summary>
     /// <inheritdoc cref="Of" path="/param"/>
-    public static string Everywhere(string version, StartPlan plan)
+    public static string ForCluster(string version, StartPlan plan)
     {
         // A JVM does not compress pointers if its heap is 32 GiB or larger. By default, the heap is
         // a quarter of the memory.

@@ -39,7 +39,7 @@ internal static class ToolRunner
         {
             using var process = GuardedProcess.Start(plan, null, static (_, _) => { });
             var code = await process.Exited.WaitAsync(patience, ct);
-            return new(code, process.LastWords);
+            return new(code, process.ExitDetails);
         }
         catch (Win32Exception e)
         {

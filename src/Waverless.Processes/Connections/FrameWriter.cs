@@ -19,7 +19,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     private bool _isSending;
     private bool _isBroken;
 
-    // Number of tasks that were registered with Expect and have not called Came yet.
+    // Number of tasks that called ExpectWriter and have not called OnWriterResumed yet.
     private int _expected;
 
     /// <summary>Number of queued bytes that have not been passed to the socket yet.</summary>
@@ -40,7 +40,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     /// <param name="frame">Frame to send. It is serialized before the method returns.</param>
     /// <param name="isOneOfMany">
     /// True to delay sending so that several frames can share one write. The frame is sent after
-    /// queued thread-pool work and the tasks registered with <see cref="Expect"/> have run.
+    /// queued thread-pool work and the tasks registered with <see cref="ExpectWriter"/> have run.
     /// </param>
     /// <returns>False if the frame exceeds the maximum length and was not sent.</returns>
     public bool Write(Frame frame, bool isOneOfMany = false)
@@ -102,16 +102,16 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
 
     /// <summary>
     /// Registers a task that is likely to write a frame soon. Frames written with
-    /// <c>isOneOfMany</c> are delayed until the task calls <see cref="Came"/>. Each call to
-    /// <see cref="Expect"/> must be paired with one call to <see cref="Came"/>.
+    /// <c>isOneOfMany</c> are delayed until the task calls <see cref="OnWriterResumed"/>. Each call to
+    /// <see cref="ExpectWriter"/> must be paired with one call to <see cref="OnWriterResumed"/>.
     /// </summary>
-    public void Expect() => Interlocked.Increment(ref _expected);
+    public void ExpectWriter() => Interlocked.Increment(ref _expected);
 
     /// <summary>
-    /// Signals that a task registered with <see cref="Expect"/> has resumed. When all registered
+    /// Signals that a task registered with <see cref="ExpectWriter"/> has resumed. When all registered
     /// tasks have resumed, the queued frames are sent.
     /// </summary>
-    public void Came()
+    public void OnWriterResumed()
     {
         if (Interlocked.Decrement(ref _expected) <= 0)
         {
@@ -147,7 +147,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
         _filling.Advance(whole);
     }
 
-    /// <summary>Starts sending the frames that were held back by <see cref="Expect"/>.</summary>
+    /// <summary>Starts sending the frames that were held back by <see cref="ExpectWriter"/>.</summary>
     private void SendWaiting()
     {
         lock (_gate)

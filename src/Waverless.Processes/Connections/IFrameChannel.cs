@@ -37,13 +37,13 @@ internal interface IFrameChannel : IDisposable
 
     /// <summary>
     /// Signals that a caller is about to resume and will probably write a frame. The channel may
-    /// delay queued frames to send them together with that frame. Call <see cref="Came"/> once for
+    /// delay queued frames to send them together with that frame. Call <see cref="OnWriterResumed"/> once for
     /// each call to this method.
     /// </summary>
-    void Expect();
+    void ExpectWriter();
 
     /// <summary>Signals that an expected writer has resumed.</summary>
-    void Came();
+    void OnWriterResumed();
 
     /// <summary>
     /// Returns a task that completes when all queued frames have been sent or the connection has

@@ -13,7 +13,7 @@ namespace Waverless.Processes.Connections;
 internal sealed class ProcessConnection : IDisposable
 {
     /// <summary>Outgoing frames are batched if more than this number of calls are running.</summary>
-    private const int FewCalls = 4;
+    private const int BatchThreshold = 4;
 
     private readonly ConcurrentDictionary<ulong, ProcessCall> _calls = new();
     private readonly TaskCompletionSource<string> _lost = new(
@@ -24,7 +24,7 @@ internal sealed class ProcessConnection : IDisposable
     private readonly IFrameChannel _channel;
     private string? _reason;
     private ulong _lastId;
-    private int _hasSpoken;
+    private int _hasActivity;
     private int _running;
     private int _requests;
     private int _logs;
@@ -38,7 +38,7 @@ internal sealed class ProcessConnection : IDisposable
     {
         _socket = socket;
         _limits = limits;
-        _channel = open(socket, limits, Lose, Receive);
+        _channel = open(socket, limits, Abort, Receive);
     }
 
     /// <summary>Completes with the reason when the connection has ended.</summary>
@@ -60,15 +60,15 @@ internal sealed class ProcessConnection : IDisposable
     public Action<LogEntry> Logged { get; set; } = static _ => { };
 
     /// <summary>Whether the process has ever completed a call successfully.</summary>
-    public bool HasAnswered { get; set; }
+    public bool HasCompletedCall { get; set; }
 
     /// <summary>
     /// Returns whether the process has sent anything since the previous call of this method.
     /// </summary>
-    public bool TakeSignOfLife() => Interlocked.Exchange(ref _hasSpoken, 0) != 0;
+    public bool TakeActivityFlag() => Interlocked.Exchange(ref _hasActivity, 0) != 0;
 
     /// <summary>Time since the last call of a function started or ended.</summary>
-    public TimeSpan Idle =>
+    public TimeSpan IdleDuration =>
         TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUse));
 
     /// <summary>
@@ -76,7 +76,7 @@ internal sealed class ProcessConnection : IDisposable
     /// an app version that was replaced.
     /// </summary>
     public bool HasOnlyLeftOverCalls =>
-        !_calls.IsEmpty && _calls.Values.All(call => call.IsLeftOver);
+        !_calls.IsEmpty && _calls.Values.All(call => call.IsOrphaned);
 
     /// <summary>Reads the first frame of the process.</summary>
     /// <exception cref="ProtocolException">
@@ -105,7 +105,7 @@ internal sealed class ProcessConnection : IDisposable
     }
 
     /// <summary>Rejects the process and sends it the reason.</summary>
-    public Task RefuseAsync(Status status, string error)
+    public Task RejectAsync(Status status, string error)
     {
         _channel.Write(
             new Frame
@@ -138,7 +138,7 @@ internal sealed class ProcessConnection : IDisposable
         var call = new ProcessCall(id, new RequestQueue(app, host, this), this, isAsked);
         _calls[id] = call;
         Interlocked.Increment(ref _running);
-        Wake();
+        ResetIdle();
         if (Volatile.Read(ref _reason) is { } reason)
         {
             call.Fail(new ConnectionLostException(reason));
@@ -148,25 +148,25 @@ internal sealed class ProcessConnection : IDisposable
     }
 
     /// <summary>Resets the idle time.</summary>
-    public void Wake() => Volatile.Write(ref _lastUse, Environment.TickCount64);
+    public void ResetIdle() => Volatile.Write(ref _lastUse, Environment.TickCount64);
 
     /// <summary>Asks the process to prepare for a checkpoint.</summary>
     public void Prepare() =>
         Send(new Frame { Id = Interlocked.Increment(ref _lastId), Prepare = new() });
 
-    /// <inheritdoc cref="IFrameChannel.Expect"/>
-    public void Expect() => _channel.Expect();
+    /// <inheritdoc cref="IFrameChannel.ExpectWriter"/>
+    public void ExpectWriter() => _channel.ExpectWriter();
 
-    /// <inheritdoc cref="IFrameChannel.Came"/>
-    public void Came() => _channel.Came();
+    /// <inheritdoc cref="IFrameChannel.OnWriterResumed"/>
+    public void OnWriterResumed() => _channel.OnWriterResumed();
 
     public void End(ProcessCall call)
     {
-        call.GoOn();
+        call.NotifyResumed();
         if (_calls.TryRemove(call.Id, out _))
         {
             Interlocked.Decrement(ref _running);
-            Wake();
+            ResetIdle();
         }
     }
 
@@ -175,12 +175,12 @@ internal sealed class ProcessConnection : IDisposable
     /// frame's type.
     /// </summary>
     public bool Send(Frame frame) =>
-        _channel.Write(frame, isOneOfMany: Volatile.Read(ref _running) > FewCalls);
+        _channel.Write(frame, isOneOfMany: Volatile.Read(ref _running) > BatchThreshold);
 
     /// <summary>
     /// Marks a request of the process as done and sends the answer, unless the answer is null.
     /// </summary>
-    public void Answer(Frame request, Frame? answer)
+    public void Respond(Frame request, Frame? answer)
     {
         var isLog = request.BodyCase == Frame.BodyOneofCase.Log;
         Interlocked.Decrement(ref isLog ? ref _logs : ref _requests);
@@ -207,7 +207,7 @@ internal sealed class ProcessConnection : IDisposable
     /// <summary>
     /// Ends the connection and fails all running calls. Only the first reason is kept.
     /// </summary>
-    public void Lose(string reason)
+    public void Abort(string reason)
     {
         if (Interlocked.CompareExchange(ref _reason, reason, null) is not null)
         {
@@ -233,7 +233,7 @@ internal sealed class ProcessConnection : IDisposable
 
     public void Dispose()
     {
-        Lose("The node has closed the connection.");
+        Abort("The node has closed the connection.");
         _socket.Dispose();
     }
 
@@ -244,17 +244,17 @@ internal sealed class ProcessConnection : IDisposable
         {
             do
             {
-                Volatile.Write(ref _hasSpoken, 1);
+                Volatile.Write(ref _hasActivity, 1);
 
                 // Holds back outgoing frames while the received frames are handled, so that the outgoing
                 // frames are sent with one write.
-                _channel.Expect();
+                _channel.ExpectWriter();
                 while (_channel.Take() is { } frame)
                 {
                     Receive(frame);
                 }
 
-                _channel.Came();
+                _channel.OnWriterResumed();
             } while (await _channel.FillAsync(CancellationToken.None));
         }
         catch (ProtocolException e)
@@ -266,17 +266,17 @@ internal sealed class ProcessConnection : IDisposable
             reason = $"The connection failed: {e.Message}.";
         }
 
-        Lose(reason);
+        Abort(reason);
         _channel.Dispose();
     }
 
     private void Receive(Frame frame)
     {
-        Volatile.Write(ref _hasSpoken, 1);
+        Volatile.Write(ref _hasActivity, 1);
         switch (frame.BodyCase)
         {
             case Frame.BodyOneofCase.Result:
-                HasAnswered |= frame.Result.Status == Status.Completed;
+                HasCompletedCall |= frame.Result.Status == Status.Completed;
 
                 // The result is ignored if the call has already ended.
                 _calls.GetValueOrDefault(frame.Id)?.Complete(frame.Result);
@@ -303,12 +303,12 @@ internal sealed class ProcessConnection : IDisposable
                 Prepared.TrySetResult();
                 break;
             default:
-                Ask(frame);
+                HandleRequest(frame);
                 break;
         }
     }
 
-    private void Ask(Frame request)
+    private void HandleRequest(Frame request)
     {
         if (HostRequests.CallOf(request) is not { } id)
         {
@@ -343,7 +343,7 @@ internal sealed class ProcessConnection : IDisposable
         }
 
         var refusal = new Refusal { Status = Status.Cancelled, Error = "The call has ended." };
-        Answer(request, new Frame { Refusal = refusal });
+        Respond(request, new Frame { Refusal = refusal });
     }
 }
 

@@ -33,7 +33,7 @@ internal sealed record ProcessHandshake(
         Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
 
     /// <summary>Returns whether the process has sent the right secret.</summary>
-    public bool KnowsSecret(Hello hello) =>
+    public bool HasValidSecret(Hello hello) =>
         Secret is null
         || CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(hello.Secret),
@@ -44,7 +44,7 @@ internal sealed record ProcessHandshake(
     /// Validates the first frame that a process sends. Returns the reason for rejecting the frame, or
     /// null if it is valid.
     /// </summary>
-    public string? Refuse(Hello hello)
+    public string? Validate(Hello hello)
     {
         if (hello.Protocol != Protocol)
         {

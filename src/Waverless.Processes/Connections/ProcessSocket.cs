@@ -11,10 +11,10 @@ namespace Waverless.Processes.Connections;
 internal sealed class ProcessSocket : IDisposable
 {
     /// <summary>Maximum number of clients whose authentication can be in progress at once.</summary>
-    public const int IntroductionsMax = 8;
+    public const int HandshakesMax = 8;
 
     /// <summary>Maximum time between connecting and sending the first frame.</summary>
-    public static readonly TimeSpan IntroductionMax = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Socket _listener = new(
         AddressFamily.Unix,
@@ -41,7 +41,7 @@ internal sealed class ProcessSocket : IDisposable
             File.SetUnixFileMode(Path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
 
-        _listener.Listen(IntroductionsMax);
+        _listener.Listen(HandshakesMax);
     }
 
     public string Path { get; }
@@ -92,7 +92,7 @@ internal sealed class ProcessSocket : IDisposable
         CancellationToken ct
     )
     {
-        using var room = new SemaphoreSlim(IntroductionsMax);
+        using var room = new SemaphoreSlim(HandshakesMax);
         var introductions = new List<Task>();
         try
         {
@@ -101,7 +101,7 @@ internal sealed class ProcessSocket : IDisposable
                 await room.WaitAsync(ct);
                 var socket = await _listener.AcceptAsync(ct);
                 introductions.RemoveAll(task => task.IsCompleted);
-                introductions.Add(MeetAsync(socket, known, room, ct));
+                introductions.Add(HandshakeAsync(socket, known, room, ct));
             }
         }
         catch (Exception e)
@@ -113,7 +113,7 @@ internal sealed class ProcessSocket : IDisposable
         await Task.WhenAll(introductions);
     }
 
-    private async Task MeetAsync(
+    private async Task HandshakeAsync(
         Socket socket,
         ChannelWriter<(ProcessConnection?, ProtocolException?)> known,
         SemaphoreSlim room,
@@ -125,16 +125,16 @@ internal sealed class ProcessSocket : IDisposable
         try
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            patience.CancelAfter(IntroductionMax);
+            patience.CancelAfter(HandshakeTimeout);
             var hello = await connection.ReadHelloAsync(patience.Token);
-            if (!PeerIdentity.IsSameUser(socket) || !_expected.KnowsSecret(hello))
+            if (!PeerIdentity.IsSameUser(socket) || !_expected.HasValidSecret(hello))
             {
-                await connection.RefuseAsync(Status.PermissionDenied, "The secret is wrong.");
+                await connection.RejectAsync(Status.PermissionDenied, "The secret is wrong.");
             }
-            else if (_expected.Refuse(hello) is { } reason)
+            else if (_expected.Validate(hello) is { } reason)
             {
                 known.TryWrite((null, new ProtocolException(reason)));
-                await connection.RefuseAsync(Status.Failed, reason);
+                await connection.RejectAsync(Status.Failed, reason);
             }
             else
             {

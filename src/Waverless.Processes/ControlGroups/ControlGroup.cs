@@ -55,7 +55,7 @@ internal sealed class ControlGroup
     /// Returns a message that names each limit that the process has reached. Empty if no limit was
     /// reached.
     /// </summary>
-    public string TellReached() =>
+    public string DescribeLimitsHit() =>
         (HasCounted("memory.events", "oom_kill") ? " The process exceeded 'limits: memory'." : "")
         + (HasCounted("pids.events", "max") ? " The process reached 'TasksMax'." : "");
 

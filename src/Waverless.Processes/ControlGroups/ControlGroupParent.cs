@@ -16,7 +16,7 @@ internal sealed class ControlGroupParent
 
     private const string Prefix = "waverless-";
 
-    private static readonly (string Controller, string What)[] _wanted =
+    private static readonly (string Controller, string What)[] _controllers =
     [
         ("memory", "memory"),
         ("pids", "tasks"),
@@ -26,10 +26,10 @@ internal sealed class ControlGroupParent
     private readonly string? _folder;
 
     private ControlGroupParent(string? folder, IEnumerable<string> bounded, string summary) =>
-        (_folder, Bounded, Summary) = (folder, [.. bounded], summary);
+        (_folder, LimitedResources, Summary) = (folder, [.. bounded], summary);
 
     /// <summary>Resources that are limited: "memory", "tasks" or "processors".</summary>
-    public IReadOnlyList<string> Bounded { get; }
+    public IReadOnlyList<string> LimitedResources { get; }
 
     /// <summary>
     /// Text that lists which resources are limited and explains why the other resources are not.
@@ -48,7 +48,7 @@ internal sealed class ControlGroupParent
         }
 
         own = Path.GetFileName(own) == NodeGroup ? Path.GetDirectoryName(own)! : own;
-        var tried = _wanted
+        var tried = _controllers
             .Select(wanted => (wanted.What, Refusal: Enable(own, wanted.Controller)))
             .ToList();
         var bounded = tried.Where(bound => bound.Refusal is null).Select(bound => bound.What);
@@ -96,7 +96,7 @@ internal sealed class ControlGroupParent
     {
         try
         {
-            if (!Words(own, "cgroup.controllers").Contains(controller))
+            if (!ReadTokens(own, "cgroup.controllers").Contains(controller))
             {
                 return $"the controller is not available in {own}";
             }
@@ -107,7 +107,7 @@ internal sealed class ControlGroupParent
             }
 
             return
-                Words(own, "cgroup.subtree_control").Contains(controller)
+                ReadTokens(own, "cgroup.subtree_control").Contains(controller)
                 || TryEnable(own, controller)
                 ? null
                 : $"the controller cannot be enabled below {own}";
@@ -128,7 +128,7 @@ internal sealed class ControlGroupParent
     /// </remarks>
     private static bool IsFree(string own) =>
         !File.Exists(Path.Combine(own, "cgroup.type"))
-        || Words(own, "cgroup.procs").Length == 0
+        || ReadTokens(own, "cgroup.procs").Length == 0
         || TryLeave(own);
 
     private static bool TryEnable(string own, string controller)
@@ -151,7 +151,7 @@ internal sealed class ControlGroupParent
     private static bool TryLeave(string own)
     {
         var node = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
-        if (!Words(own, "cgroup.procs").SequenceEqual([node]))
+        if (!ReadTokens(own, "cgroup.procs").SequenceEqual([node]))
         {
             return false;
         }
@@ -177,7 +177,7 @@ internal sealed class ControlGroupParent
         }
     }
 
-    private static string[] Words(string folder, string file) =>
+    private static string[] ReadTokens(string folder, string file) =>
         File.ReadAllText(Path.Combine(folder, file))
             .Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
 }

@@ -12,7 +12,7 @@ internal sealed class ExchangeRun : IDisposable
     private readonly Invocation _call;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _ending;
-    private readonly CancellationTokenRegistration _gone;
+    private readonly CancellationTokenRegistration _disconnected;
     private CancellationTokenRegistration _retired;
 
     /// <summary>Prepares the forwarding of a request.</summary>
@@ -22,15 +22,18 @@ internal sealed class ExchangeRun : IDisposable
     public ExchangeRun(Invocation call, TimeProvider time, CancellationToken caller)
     {
         (_call, _time) = (call, time);
-        _ending = new CancellationTokenSource(call.AnswerBy.Remaining(time), time);
-        _gone = caller.UnsafeRegister(static self => ((ExchangeRun)self!)._ending.Cancel(), this);
+        _ending = new CancellationTokenSource(call.ResponseDeadline.Remaining(time), time);
+        _disconnected = caller.UnsafeRegister(
+            static self => ((ExchangeRun)self!)._ending.Cancel(),
+            this
+        );
     }
 
     /// <summary>Cancelled when the response times out or the client disconnects.</summary>
     public CancellationToken Ending => _ending.Token;
 
     /// <summary>Forwards the request to the process.</summary>
-    public async ValueTask<InvocationResult> AskAsync(
+    public async ValueTask<InvocationResult> ForwardAsync(
         IHttpExchange exchange,
         ProcessInstance process,
         IInvocationHost host
@@ -41,8 +44,8 @@ internal sealed class ExchangeRun : IDisposable
         try
         {
             var http = process.Http!;
-            var result = await exchange.ForwardAsync(http, running.Id, Answering, Ending);
-            connection.HasAnswered |= result.IsCompleted;
+            var result = await exchange.ForwardAsync(http, running.Id, OnResponseStarted, Ending);
+            connection.HasCompletedCall |= result.IsCompleted;
             return result;
         }
         finally
@@ -56,7 +59,7 @@ internal sealed class ExchangeRun : IDisposable
 
     public void Dispose()
     {
-        _gone.Dispose();
+        _disconnected.Dispose();
         _retired.Dispose();
         _ending.Dispose();
     }
@@ -65,14 +68,14 @@ internal sealed class ExchangeRun : IDisposable
     /// Called when the response starts. Lifts the function's timeout, so that a streamed response can
     /// continue. The timeout starts again if the app version is retired.
     /// </summary>
-    private void Answering()
+    private void OnResponseStarted()
     {
         _ending.CancelAfter(_call.Deadline.Remaining(_time));
         _retired = _call.App!.Retired.UnsafeRegister(
-            static self => ((ExchangeRun)self!).EndSoon(),
+            static self => ((ExchangeRun)self!).StartTimeout(),
             this
         );
     }
 
-    private void EndSoon() => _ending.CancelAfter(_call.Function.Limits.Timeout);
+    private void StartTimeout() => _ending.CancelAfter(_call.Function.Limits.Timeout);
 }

@@ -9,7 +9,7 @@ namespace Waverless.Processes.Instances;
 /// <summary>The process protocol, as described in docs/process-protocol.md.</summary>
 internal sealed class FrameProtocol : IProcessProtocol
 {
-    public ProcessHandshake Expect(string app, AppManifest manifest) =>
+    public ProcessHandshake CreateHandshake(string app, AppManifest manifest) =>
         new(
             app,
             ProcessHandshake.NewSecret(),
@@ -17,7 +17,7 @@ internal sealed class FrameProtocol : IProcessProtocol
             ProcessManifest.NeedsEndpoint(manifest)
         );
 
-    public StartPlan Tell(StartPlan plan, string socket, string? secret) =>
+    public StartPlan Configure(StartPlan plan, string socket, string? secret) =>
         plan with
         {
             Variables = new Dictionary<string, string>(plan.Variables)
@@ -54,9 +54,9 @@ internal sealed class FrameChannel(Socket socket, FrameLimits limits, Action<str
 
     public bool Write(Frame frame, bool isOneOfMany) => _writer.Write(frame, isOneOfMany);
 
-    public void Expect() => _writer.Expect();
+    public void ExpectWriter() => _writer.ExpectWriter();
 
-    public void Came() => _writer.Came();
+    public void OnWriterResumed() => _writer.OnWriterResumed();
 
     public Task FlushAsync() => _writer.FlushAsync();
 

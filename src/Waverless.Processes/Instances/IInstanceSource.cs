@@ -11,7 +11,7 @@ internal interface IInstanceSource : IAsyncDisposable
     /// <summary>
     /// Returns whether this object can use an idle process to speed up later process starts.
     /// </summary>
-    bool Wants(ProcessInstance idle);
+    bool CanOptimize(ProcessInstance idle);
 
     /// <summary>
     /// Uses an idle process to speed up later process starts, for example by creating a checkpoint.
@@ -19,5 +19,5 @@ internal interface IInstanceSource : IAsyncDisposable
     /// <param name="idle">Process without calls. The caller must not use it afterwards.</param>
     /// <param name="ct">Cancelled when the app is unloaded.</param>
     /// <returns>A process that is ready: either the idle process or its replacement.</returns>
-    Task<ProcessInstance> LearnAsync(ProcessInstance idle, CancellationToken ct);
+    Task<ProcessInstance> OptimizeAsync(ProcessInstance idle, CancellationToken ct);
 }

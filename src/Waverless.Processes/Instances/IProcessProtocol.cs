@@ -10,7 +10,7 @@ namespace Waverless.Processes.Instances;
 internal interface IProcessProtocol
 {
     /// <summary>Returns the values that a new process must send in its first frame.</summary>
-    ProcessHandshake Expect(string app, AppManifest manifest);
+    ProcessHandshake CreateHandshake(string app, AppManifest manifest);
 
     /// <summary>Adds the connection settings to the command that starts a process.</summary>
     /// <param name="plan">Command that starts the process.</param>
@@ -18,7 +18,7 @@ internal interface IProcessProtocol
     /// <param name="secret">
     /// Secret that the process must send. Null if the protocol has none.
     /// </param>
-    StartPlan Tell(StartPlan plan, string socket, string? secret);
+    StartPlan Configure(StartPlan plan, string socket, string? secret);
 
     /// <inheritdoc cref="OpenChannel"/>
     IFrameChannel Open(Socket socket, FrameLimits limits, Action<string> broken, Action<Frame> say);

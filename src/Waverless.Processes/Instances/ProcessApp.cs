@@ -28,9 +28,9 @@ internal sealed class ProcessApp(
     public AppTraits Traits { get; } =
         new(InstanceKind.Shared, RunsSynchronously: false, CommitMode.Atomic)
         {
-            AnswersHttp = true,
+            ServesHttp = true,
             ReadsRequests = true,
-            IdleMax = instance.IdleMax,
+            IdleTimeout = instance.IdleTimeout,
         };
 
     public async ValueTask StartAsync(CancellationToken ct)
@@ -84,7 +84,7 @@ internal sealed class ProcessApp(
         }
 
         return call.Exchange is { } exchange
-            ? AnswerAsync(call, exchange, host, ct)
+            ? ForwardHttpAsync(call, exchange, host, ct)
             : CallAsync(call, host, ct);
     }
 
@@ -114,7 +114,7 @@ internal sealed class ProcessApp(
         {
             // Apps built for the original Waverless do not serve HTTP. Their functions are called
             // through the process protocol even if they declare 'call: direct'.
-            if (call.Function.IsDirectOnly && call.App?.Loaded.Traits.AnswersHttp != false)
+            if (call.Function.IsDirectOnly && call.App?.Loaded.Traits.ServesHttp != false)
             {
                 return Fail(
                     InvocationStatus.NotCallable,
@@ -128,7 +128,7 @@ internal sealed class ProcessApp(
             ending.ThrowIfCancellationRequested();
             var bodyMax = call.Function.Limits.Body;
             var body = await PayloadReader.ReadAsync(call.Payload, bodyMax, ending);
-            if (body.Refusal is { } refusal)
+            if (body.Rejection is { } refusal)
             {
                 return refusal;
             }
@@ -139,7 +139,7 @@ internal sealed class ProcessApp(
             var connection = process.Connection;
             return call.Window is { } window
                 ? await WindowRun.RunAsync(window, run, connection, ending)
-                : await run.AskAsync(connection, null, ending);
+                : await run.CallAsync(connection, null, ending);
         }
         catch (StartFailedException e)
         {
@@ -157,7 +157,7 @@ internal sealed class ProcessApp(
                     InvocationStatus.TimedOut,
                     call,
                     $"did not end by its deadline; its configured timeout is {call.Function.Limits.Timeout}."
-                        + call.BlockedText
+                        + call.WaitReasonText
                 );
         }
         finally
@@ -172,7 +172,7 @@ internal sealed class ProcessApp(
         }
     }
 
-    private async ValueTask<InvocationResult> AnswerAsync(
+    private async ValueTask<InvocationResult> ForwardHttpAsync(
         Invocation call,
         IHttpExchange exchange,
         IInvocationHost host,
@@ -186,7 +186,7 @@ internal sealed class ProcessApp(
             host.InstanceReady();
             try
             {
-                return await run.AskAsync(exchange, process, host);
+                return await run.ForwardAsync(exchange, process, host);
             }
             finally
             {

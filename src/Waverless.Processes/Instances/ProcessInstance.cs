@@ -41,12 +41,12 @@ internal sealed class ProcessInstance(GuardedProcess process, ProcessConnection 
     public bool IsStopping => Volatile.Read(ref _isStopping) != 0;
 
     /// <summary>Waits until the process has ended and returns the reason.</summary>
-    public async Task<string> TellEndAsync()
+    public async Task<string> GetExitReasonAsync()
     {
         var reason = await connection.Lost;
         process.Kill();
         var code = await process.Exited;
-        return $"{reason} The process ended with exit code {code}.{process.LastWords}";
+        return $"{reason} The process ended with exit code {code}.{process.ExitDetails}";
     }
 
     /// <summary>Asks the process to end, and kills it if it does not end in time.</summary>
@@ -69,7 +69,7 @@ internal sealed class ProcessInstance(GuardedProcess process, ProcessConnection 
     /// <summary>
     /// Closes the connection without ending the process, and returns the process.
     /// </summary>
-    public GuardedProcess Leave()
+    public GuardedProcess Detach()
     {
         Volatile.Write(ref _isStopping, 1);
         connection.Dispose();

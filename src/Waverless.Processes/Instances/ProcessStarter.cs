@@ -43,9 +43,13 @@ internal sealed class ProcessStarter(
         metrics.MeasureAsync(
             "plain",
             () =>
-                MeetAsync(
+                HandshakeAsync(
                     (socket, secret) =>
-                        GuardedProcess.Start(protocol.Tell(plan, socket, secret), Group(), Print),
+                        GuardedProcess.Start(
+                            protocol.Configure(plan, socket, secret),
+                            CreateGroup(),
+                            Print
+                        ),
                     options.StartTimeout,
                     ct
                 )
@@ -66,11 +70,11 @@ internal sealed class ProcessStarter(
         metrics.MeasureAsync(
             "restored",
             () =>
-                MeetAsync(
+                HandshakeAsync(
                     (socket, secret) =>
                     {
                         RestoreFile.Write(restoreFile, socket, secret);
-                        return GuardedProcess.Start(plan, Group(), Print);
+                        return GuardedProcess.Start(plan, CreateGroup(), Print);
                     },
                     options.CheckpointTimeout,
                     ct
@@ -79,12 +83,12 @@ internal sealed class ProcessStarter(
 
     /// <summary>Reconnects to a process that has closed its connection for a checkpoint.</summary>
     /// <inheritdoc cref="RestoreAsync" path="/exception"/>
-    public Task<ProcessInstance> MeetAgainAsync(
+    public Task<ProcessInstance> ReconnectAsync(
         GuardedProcess process,
         string restoreFile,
         CancellationToken ct
     ) =>
-        MeetAsync(
+        HandshakeAsync(
             (socket, secret) =>
             {
                 RestoreFile.Write(restoreFile, socket, secret);
@@ -98,19 +102,24 @@ internal sealed class ProcessStarter(
     /// Creates the control group of the next process. Null if the system does not support or allow
     /// it.
     /// </summary>
-    private ControlGroup? Group() => groups.Create(ResourceLimits.Of(manifest, options));
+    private ControlGroup? CreateGroup() => groups.Create(ResourceLimits.Of(manifest, options));
 
-    private async Task<ProcessInstance> MeetAsync(
+    private async Task<ProcessInstance> HandshakeAsync(
         Func<string, string, GuardedProcess> begin,
         TimeSpan longest,
         CancellationToken ct
     )
     {
-        var expected = protocol.Expect(app, manifest);
+        var expected = protocol.CreateHandshake(app, manifest);
         try
         {
             using var socket = new ProcessSocket(expected, Connect);
-            return await MeetAsync(begin(socket.Path, expected.Secret ?? ""), socket, longest, ct);
+            return await HandshakeAsync(
+                begin(socket.Path, expected.Secret ?? ""),
+                socket,
+                longest,
+                ct
+            );
         }
         catch (Exception e)
             when (e
@@ -126,7 +135,7 @@ internal sealed class ProcessStarter(
 
     private ProcessConnection Connect(Socket socket) => new(socket, _limits, protocol.Open);
 
-    private async Task<ProcessInstance> MeetAsync(
+    private async Task<ProcessInstance> HandshakeAsync(
         GuardedProcess process,
         ProcessSocket socket,
         TimeSpan longest,
@@ -159,9 +168,9 @@ internal sealed class ProcessStarter(
                 e is ProtocolException ? e.Message
                 : hasExited ? $"The process ended with exit code {code} before it was ready."
                 : $"The process did not become ready within {longest}.";
-            throw new StartFailedException(why + process.LastWords, e)
+            throw new StartFailedException(why + process.ExitDetails, e)
             {
-                Report = string.Join('\n', process.OutputTail.Prepend(why + process.Reached)),
+                Report = string.Join('\n', process.OutputTail.Prepend(why + process.LimitsHit)),
             };
         }
     }

@@ -24,10 +24,10 @@ internal sealed class SharedInstance(
     /// <summary>
     /// Longest restart delay that callers wait for. If the delay is longer, their calls fail.
     /// </summary>
-    public static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MaxRestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Number of missed pings after which the process counts as hung.</summary>
-    private const int SignsMissed = 4;
+    private const int MissedPingsMax = 4;
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _closing = new();
@@ -40,7 +40,7 @@ internal sealed class SharedInstance(
     public string App => app;
 
     /// <summary>Time after which a process without calls is stopped.</summary>
-    public TimeSpan IdleMax => options.IdleTimeout;
+    public TimeSpan IdleTimeout => options.IdleTimeout;
 
     /// <summary>
     /// Returns the process, starting it if necessary. The process keeps running until the caller
@@ -56,7 +56,7 @@ internal sealed class SharedInstance(
     {
         while (true)
         {
-            var instance = await Current(tells).WaitAsync(ct);
+            var instance = await GetOrStart(tells).WaitAsync(ct);
             if (instance.IsAlive && instance.Users.TryEnter())
             {
                 return instance;
@@ -69,7 +69,7 @@ internal sealed class SharedInstance(
     {
         if (_running is { IsAlive: true } idle && idle.Users.TryClose())
         {
-            Log.Idle(log, app, idle.Connection.Idle.TotalSeconds);
+            Log.Idle(log, app, idle.Connection.IdleDuration.TotalSeconds);
             await idle.StopAsync(options.StopTimeout);
         }
     }
@@ -103,26 +103,26 @@ internal sealed class SharedInstance(
     }
 
     /// <summary>Idle time after which a checkpoint of the process may be created.</summary>
-    private TimeSpan Rest => Shorter(TimeSpan.FromSeconds(1), options.IdleTimeout);
+    private TimeSpan CheckpointDelay => Min(TimeSpan.FromSeconds(1), options.IdleTimeout);
 
-    private string Unloaded => $"The app '{app}' is being replaced or unloaded.";
+    private string UnloadedMessage => $"The app '{app}' is being replaced or unloaded.";
 
-    private Task<ProcessInstance> Current(bool tells)
+    private Task<ProcessInstance> GetOrStart(bool tells)
     {
         lock (_gate)
         {
-            if (_start is { } known && !IsOver(known))
+            if (_start is { } known && !HasEnded(known))
             {
                 return known;
             }
 
             if (_isClosed)
             {
-                return Fail(Unloaded);
+                return Fail(UnloadedMessage);
             }
 
-            var pause = _backoff.Left;
-            if (pause > PauseMax)
+            var pause = _backoff.Remaining;
+            if (pause > MaxRestartDelay)
             {
                 return Fail(
                     $"The process of '{app}' has failed {_backoff.Failures} times in a row and will "
@@ -137,7 +137,7 @@ internal sealed class SharedInstance(
     /// <summary>
     /// Returns whether a start has failed, or the started process has ended or is ending.
     /// </summary>
-    private bool IsOver(Task<ProcessInstance> start) =>
+    private bool HasEnded(Task<ProcessInstance> start) =>
         start.IsCompleted && _running is not { IsAlive: true, Users.IsClosed: false };
 
     private static Task<ProcessInstance> Fail(string reason) =>
@@ -191,7 +191,7 @@ internal sealed class SharedInstance(
         }
         catch (OperationCanceledException e)
         {
-            throw new StartFailedException(Unloaded, e);
+            throw new StartFailedException(UnloadedMessage, e);
         }
     }
 
@@ -199,7 +199,7 @@ internal sealed class SharedInstance(
     private async Task WatchAsync(ProcessInstance instance, CancellationToken closing)
     {
         var since = time.GetTimestamp();
-        var pause = Shorter(options.SilenceTimeout, options.IdleTimeout) / SignsMissed;
+        var pause = Min(options.SilenceTimeout, options.IdleTimeout) / MissedPingsMax;
 
         // Counts missed pings instead of measuring time, because the node itself may have been
         // suspended.
@@ -208,11 +208,11 @@ internal sealed class SharedInstance(
         while (instance.IsAlive && !closing.IsCancellationRequested)
         {
             await Task.WhenAny(instance.Connection.Lost, Task.Delay(pause, closing));
-            missed = instance.Connection.TakeSignOfLife() ? 0 : missed + 1;
+            missed = instance.Connection.TakeActivityFlag() ? 0 : missed + 1;
             leftOver = instance.Connection.HasOnlyLeftOverCalls ? leftOver + 1 : 0;
             if (leftOver > 0 && pause * leftOver >= options.StopTimeout)
             {
-                instance.Connection.Lose(
+                instance.Connection.Abort(
                     "The process was killed, because its version was replaced and its remaining "
                         + "functions ignored their cancellation."
                 );
@@ -221,18 +221,21 @@ internal sealed class SharedInstance(
             else if (pause * missed >= options.SilenceTimeout)
             {
                 Log.Silent(log, app, options.SilenceTimeout);
-                instance.Connection.Lose(
+                instance.Connection.Abort(
                     $"The process did not respond for {options.SilenceTimeout} and was killed."
                 );
                 instance.Kill();
             }
-            else if (instance.Connection.Idle >= Rest && TryLearn(instance))
+            else if (instance.Connection.IdleDuration >= CheckpointDelay && TryOptimize(instance))
             {
                 return;
             }
-            else if (instance.Connection.Idle >= options.IdleTimeout && instance.Users.TryClose())
+            else if (
+                instance.Connection.IdleDuration >= options.IdleTimeout
+                && instance.Users.TryClose()
+            )
             {
-                Log.Idle(log, app, instance.Connection.Idle.TotalSeconds);
+                Log.Idle(log, app, instance.Connection.IdleDuration.TotalSeconds);
                 await instance.StopAsync(options.StopTimeout);
             }
             else
@@ -243,13 +246,14 @@ internal sealed class SharedInstance(
 
         if (!instance.IsStopping && !closing.IsCancellationRequested)
         {
-            var end = await instance.TellEndAsync();
+            var end = await instance.GetExitReasonAsync();
             var lifetime = time.GetElapsedTime(since);
             Log.Ended(log, app, lifetime.TotalSeconds, end);
             lock (_gate)
             {
                 var wasSound =
-                    instance.Connection.HasAnswered || lifetime >= StartBackoff.SoundAfter;
+                    instance.Connection.HasCompletedCall
+                    || lifetime >= StartBackoff.MinHealthyDuration;
                 _backoff.End(end, wasSound);
             }
         }
@@ -259,19 +263,19 @@ internal sealed class SharedInstance(
     /// Tries to use an idle process to speed up later starts, for example by checkpointing the
     /// process. New calls wait until a process is available again.
     /// </summary>
-    private bool TryLearn(ProcessInstance idle)
+    private bool TryOptimize(ProcessInstance idle)
     {
         lock (_gate)
         {
-            if (_isClosed || !source.Wants(idle) || !idle.Users.TryClose())
+            if (_isClosed || !source.CanOptimize(idle) || !idle.Users.TryClose())
             {
                 return false;
             }
 
-            _ = Begin(TimeSpan.Zero, ct => source.LearnAsync(idle, ct), tells: false);
+            _ = Begin(TimeSpan.Zero, ct => source.OptimizeAsync(idle, ct), tells: false);
             return true;
         }
     }
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

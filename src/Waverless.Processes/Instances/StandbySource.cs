@@ -21,7 +21,7 @@ internal sealed class StandbySource(
     /// Delay before the next standby process is started. Starting it immediately would slow down the
     /// calls that are waiting for the active process.
     /// </summary>
-    private static readonly TimeSpan _pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _startDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _closing = new();
@@ -37,14 +37,14 @@ internal sealed class StandbySource(
         _isNeeded.TrySetResult();
         var instance = await TakeAsync(ct) ?? await inner.StartAsync(ct);
         _isNeeded = new();
-        Prepare(_pause);
+        Prepare(_startDelay);
         return instance;
     }
 
-    public bool Wants(ProcessInstance idle) => inner.Wants(idle);
+    public bool CanOptimize(ProcessInstance idle) => inner.CanOptimize(idle);
 
-    public Task<ProcessInstance> LearnAsync(ProcessInstance idle, CancellationToken ct) =>
-        inner.LearnAsync(idle, ct);
+    public Task<ProcessInstance> OptimizeAsync(ProcessInstance idle, CancellationToken ct) =>
+        inner.OptimizeAsync(idle, ct);
 
     public async ValueTask DisposeAsync()
     {
@@ -86,7 +86,7 @@ internal sealed class StandbySource(
 
             if (ready is { IsAlive: true })
             {
-                ready.Connection.Wake();
+                ready.Connection.ResetIdle();
                 return ready;
             }
 
@@ -130,7 +130,7 @@ internal sealed class StandbySource(
                 lock (_gate)
                 {
                     _backoff.Fail(e.Message);
-                    pause = _backoff.Left;
+                    pause = _backoff.Remaining;
                 }
             }
             catch (OperationCanceledException)
@@ -162,11 +162,11 @@ internal sealed class StandbySource(
             }
 
             var lifetime = TimeProvider.System.GetElapsedTime(since);
-            _backoff.End(reason, wasSound: lifetime >= StartBackoff.SoundAfter);
-            Prepare(_backoff.Left);
+            _backoff.End(reason, wasSound: lifetime >= StartBackoff.MinHealthyDuration);
+            Prepare(_backoff.Remaining);
         }
 
-        Log.StandbyFailed(log, app, await standing.TellEndAsync());
+        Log.StandbyFailed(log, app, await standing.GetExitReasonAsync());
         standing.Kill();
     }
 }

@@ -9,13 +9,13 @@ internal sealed class StartBackoff(TimeProvider time)
     /// <summary>
     /// Time after which a process counts as working even if it has not completed a call.
     /// </summary>
-    public static readonly TimeSpan SoundAfter = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan MinHealthyDuration = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan _first = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan _longest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _initialDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _maxDelay = TimeSpan.FromSeconds(30);
 
     private long _since;
-    private TimeSpan _pause;
+    private TimeSpan _delay;
 
     /// <summary>Number of consecutive failures.</summary>
     public int Failures { get; private set; }
@@ -24,11 +24,11 @@ internal sealed class StartBackoff(TimeProvider time)
     public string? Reason { get; private set; }
 
     /// <summary>Remaining delay. Zero if the process can be started now.</summary>
-    public TimeSpan Left
+    public TimeSpan Remaining
     {
         get
         {
-            var left = _pause - time.GetElapsedTime(_since);
+            var left = _delay - time.GetElapsedTime(_since);
             return Failures > 0 && left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
@@ -37,8 +37,8 @@ internal sealed class StartBackoff(TimeProvider time)
     {
         Reason = reason;
         _since = time.GetTimestamp();
-        _pause = _first * Math.Pow(2, Math.Min(Failures, 10));
-        _pause = _pause < _longest ? _pause : _longest;
+        _delay = _initialDelay * Math.Pow(2, Math.Min(Failures, 10));
+        _delay = _delay < _maxDelay ? _delay : _maxDelay;
         Failures++;
     }
 

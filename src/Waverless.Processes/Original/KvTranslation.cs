@@ -13,7 +13,7 @@ namespace Waverless.Processes.Original;
 /// </summary>
 internal sealed class KvTranslation
 {
-    private readonly ConcurrentDictionary<ulong, PendingKvRequest> _asked = new();
+    private readonly ConcurrentDictionary<ulong, PendingKvRequest> _pending = new();
     private ulong _lastId;
 
     /// <summary>
@@ -22,7 +22,7 @@ internal sealed class KvTranslation
     /// the deleted values in the reply.
     /// </summary>
     /// <exception cref="ProtocolException">The request is empty or too large.</exception>
-    public IEnumerable<Frame> Ask(PendingKvRequest asked)
+    public IEnumerable<Frame> ToRequests(PendingKvRequest asked)
     {
         var request = asked.Request;
         return request.OpCase switch
@@ -46,15 +46,15 @@ internal sealed class KvTranslation
     /// <summary>
     /// Returns the pending client request for the id of a protocol request. Null if there is none.
     /// </summary>
-    public PendingKvRequest? Find(ulong id) => _asked.GetValueOrDefault(id);
+    public PendingKvRequest? Find(ulong id) => _pending.GetValueOrDefault(id);
 
-    public void Forget(ulong id) => _asked.TryRemove(id, out _);
+    public void Remove(ulong id) => _pending.TryRemove(id, out _);
 
     /// <summary>
     /// Translates a protocol reply to a reply for the original Waverless library. Returns null if
     /// another protocol reply is still needed.
     /// </summary>
-    public static KvResponse? Answer(PendingKvRequest asked, Frame answer)
+    public static KvResponse? ToResponse(PendingKvRequest asked, Frame answer)
     {
         if (answer.BodyCase == Frame.BodyOneofCase.Got)
         {
@@ -76,20 +76,20 @@ internal sealed class KvTranslation
     private Frame Read(PendingKvRequest asked, KeyRange? range) =>
         new()
         {
-            Id = Note(asked),
+            Id = Register(asked),
             Get = new() { Call = asked.Call, Key = KeyOf(range) },
         };
 
     private Frame Write(PendingKvRequest asked, Operation operation) =>
         new()
         {
-            Id = Note(asked),
+            Id = Register(asked),
             Commit = new() { Call = asked.Call, Operations = { operation } },
         };
 
-    private ulong Note(PendingKvRequest asked)
+    private ulong Register(PendingKvRequest asked)
     {
-        _asked[++_lastId] = asked;
+        _pending[++_lastId] = asked;
         asked.LastId = _lastId;
         return _lastId;
     }

@@ -18,7 +18,7 @@ internal sealed class OriginalApp(ILoadedApp app, TimeProvider time) : ILoadedAp
     public AppTraits Traits { get; } =
         new(InstanceKind.Shared, RunsSynchronously: false, CommitMode.Immediate)
         {
-            IdleMax = app.Traits.IdleMax,
+            IdleTimeout = app.Traits.IdleTimeout,
         };
 
     public ValueTask StartAsync(CancellationToken ct) => app.StartAsync(ct);

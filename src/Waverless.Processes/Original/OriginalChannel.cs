@@ -61,9 +61,9 @@ internal sealed class OriginalChannel(
                 return Write(frame.Id, frame.Call, isOneOfMany);
             case Frame.BodyOneofCase.Got:
             case Frame.BodyOneofCase.Committed:
-                return Answer(frame);
+                return Respond(frame);
             case Frame.BodyOneofCase.Refusal:
-                Refuse(frame);
+                OnRejected(frame);
                 return true;
             case Frame.BodyOneofCase.Ping:
                 // The library does not answer pings, so a process that hangs cannot be detected.
@@ -78,9 +78,9 @@ internal sealed class OriginalChannel(
         }
     }
 
-    public void Expect() => _writer.Expect();
+    public void ExpectWriter() => _writer.ExpectWriter();
 
-    public void Came() => _writer.Came();
+    public void OnWriterResumed() => _writer.OnWriterResumed();
 
     public Task FlushAsync() => _writer.FlushAsync();
 
@@ -101,7 +101,9 @@ internal sealed class OriginalChannel(
                 _translated.Enqueue(new Frame { Id = CallOf((uint)frame.Task), Result = result });
                 break;
             case KvRequest request:
-                foreach (var part in _kv.Ask(new(frame.Task, CallOf(SourceOf(request)), request)))
+                foreach (
+                    var part in _kv.ToRequests(new(frame.Task, CallOf(SourceOf(request)), request))
+                )
                 {
                     _translated.Enqueue(part);
                 }
@@ -143,18 +145,18 @@ internal sealed class OriginalChannel(
         return true;
     }
 
-    private bool Answer(Frame frame)
+    private bool Respond(Frame frame)
     {
         if (
             _kv.Find(frame.Id) is { } asked
-            && KvTranslation.Answer(asked, frame) is { } answer
+            && KvTranslation.ToResponse(asked, frame) is { } answer
             && !Write(FrameKind.KvResponse, asked.Task, answer)
         )
         {
             return false;
         }
 
-        _kv.Forget(frame.Id);
+        _kv.Remove(frame.Id);
         return true;
     }
 
@@ -163,10 +165,10 @@ internal sealed class OriginalChannel(
     /// is not answered, because the original Java library treats any answer to a write as success.
     /// Other rejected requests get an empty answer, which makes the library throw.
     /// </summary>
-    private void Refuse(Frame frame)
+    private void OnRejected(Frame frame)
     {
         var asked = _kv.Find(frame.Id);
-        _kv.Forget(frame.Id);
+        _kv.Remove(frame.Id);
         if (asked is null || asked.LastId != frame.Id)
         {
             // A delete request first reads the old values. If such a read is rejected, the deletion

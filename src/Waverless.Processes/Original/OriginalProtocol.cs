@@ -14,9 +14,10 @@ internal sealed class OriginalProtocol : IProcessProtocol
     /// Returns a handshake that expects only the app's name. The original Waverless library sends
     /// neither a secret nor a list of functions.
     /// </summary>
-    public ProcessHandshake Expect(string app, AppManifest manifest) => new(app, null, [], false);
+    public ProcessHandshake CreateHandshake(string app, AppManifest manifest) =>
+        new(app, null, [], false);
 
-    public StartPlan Tell(StartPlan plan, string socket, string? secret) =>
+    public StartPlan Configure(StartPlan plan, string socket, string? secret) =>
         plan with
         {
             Arguments = [.. plan.Arguments, $"--agentSock={socket}", $"--appName={plan.App}"],

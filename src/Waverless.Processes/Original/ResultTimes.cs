@@ -6,8 +6,8 @@ namespace Waverless.Processes.Original;
 /// <summary>Adds timestamps to a response, as the original Waverless does.</summary>
 internal static class ResultTimes
 {
-    private const string Arrived = "req_arrive_time";
-    private const string Begun = "bf_exec_time";
+    private const string ArrivalTimeKey = "req_arrive_time";
+    private const string StartTimeKey = "bf_exec_time";
 
     /// <summary>
     /// Returns a response with timestamp properties added. A response that is not a JSON object is
@@ -37,14 +37,14 @@ internal static class ResultTimes
         json.WriteStartObject();
         foreach (var property in answer.EnumerateObject())
         {
-            if (property.Name is not (Arrived or Begun))
+            if (property.Name is not (ArrivalTimeKey or StartTimeKey))
             {
                 property.WriteTo(json);
             }
         }
 
-        json.WriteNumber(Arrived, moment);
-        json.WriteNumber(Begun, moment);
+        json.WriteNumber(ArrivalTimeKey, moment);
+        json.WriteNumber(StartTimeKey, moment);
         json.WriteEndObject();
         json.Flush();
         return buffer.WrittenMemory;

@@ -28,13 +28,13 @@ internal sealed class AppFolder(string root)
 
     /// <summary>
     /// Returns the folder of a package, and unpacks the package first if needed. The folder is kept
-    /// until <see cref="Leave"/> is called.
+    /// until <see cref="Release"/> is called.
     /// </summary>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     /// <exception cref="UnauthorizedAccessException">
     /// The node may not write to the folder.
     /// </exception>
-    public string Provide(AppPackage package)
+    public string Acquire(AppPackage package)
     {
         var versions = Path.Combine(root, package.Manifest.Name);
         var folder = Path.Combine(versions, package.ContentHash[..HashChars]);
@@ -42,7 +42,7 @@ internal sealed class AppFolder(string root)
         {
             Create(versions);
             RemoveAbandoned(versions, folder);
-            Provide(package, folder);
+            Acquire(package, folder);
             _users[folder] = _users.GetValueOrDefault(folder) + 1;
         }
 
@@ -52,7 +52,7 @@ internal sealed class AppFolder(string root)
     /// <summary>
     /// Ends the use of a version's folder. The folder is deleted when it has no users left.
     /// </summary>
-    public void Leave(string folder)
+    public void Release(string folder)
     {
         lock (_users)
         {
@@ -81,7 +81,7 @@ internal sealed class AppFolder(string root)
         }
     }
 
-    private static void Provide(AppPackage package, string folder)
+    private static void Acquire(AppPackage package, string folder)
     {
         if (Directory.Exists(folder))
         {

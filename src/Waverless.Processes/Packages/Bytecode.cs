@@ -8,7 +8,8 @@ internal static class Bytecode
     private const string Folder = "__pycache__";
 
     /// <summary>Returns whether a file is in a bytecode folder.</summary>
-    public static bool Is(string file) => Path.GetFileName(Path.GetDirectoryName(file)) == Folder;
+    public static bool IsBytecode(string file) =>
+        Path.GetFileName(Path.GetDirectoryName(file)) == Folder;
 
     /// <summary>Moves all bytecode folders to the same relative paths in another folder.</summary>
     public static void Move(string from, string to)

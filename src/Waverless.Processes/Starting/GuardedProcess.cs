@@ -15,16 +15,16 @@ internal sealed class GuardedProcess : IDisposable
     /// Maximum time to wait for the end of the output. A child process that has left the session
     /// and is not in a control group can keep the output open.
     /// </summary>
-    private static readonly TimeSpan _outputPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _outputTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly string _guard = ReadGuard();
 
     private readonly Process _guardian;
     private readonly ControlGroup? _group;
     private readonly Stream _input;
-    private readonly OutputTail _last = new();
+    private readonly OutputTail _tail = new();
     private readonly Task _output;
-    private string _reached = "";
+    private string _limitsHit = "";
 
     private GuardedProcess(Process guardian, ControlGroup? group, Action<string, bool> line)
     {
@@ -47,15 +47,15 @@ internal sealed class GuardedProcess : IDisposable
     /// Text with the resource limits that the process has reached and its last lines of output. This
     /// text usually explains why the process ended.
     /// </summary>
-    public string LastWords => _reached + _last.Quote();
+    public string ExitDetails => _limitsHit + _tail.Quote();
 
     /// <summary>Last lines of the output.</summary>
-    public IReadOnlyList<string> OutputTail => _last.All;
+    public IReadOnlyList<string> OutputTail => _tail.All;
 
     /// <summary>
     /// Description of the resource limits that the process has reached. Empty if there are none.
     /// </summary>
-    public string Reached => _reached;
+    public string LimitsHit => _limitsHit;
 
     /// <summary>Starts a process.</summary>
     /// <param name="plan">Command that starts the process.</param>
@@ -138,7 +138,7 @@ internal sealed class GuardedProcess : IDisposable
                 stream,
                 text =>
                 {
-                    _last.Add(text);
+                    _tail.Add(text);
                     line(text);
                 }
             );
@@ -154,11 +154,11 @@ internal sealed class GuardedProcess : IDisposable
         await _guardian.WaitForExitAsync();
         if (_group is not null)
         {
-            _reached = _group.TellReached();
+            _limitsHit = _group.DescribeLimitsHit();
             await _group.RemoveAsync();
         }
 
-        await Task.WhenAny(_output, Task.Delay(_outputPatience));
+        await Task.WhenAny(_output, Task.Delay(_outputTimeout));
         return _guardian.ExitCode;
     }
 

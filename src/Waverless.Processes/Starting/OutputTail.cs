@@ -6,15 +6,15 @@ namespace Waverless.Processes.Starting;
 internal sealed class OutputTail
 {
     /// <summary>Maximum number of lines.</summary>
-    public const int Kept = 10;
+    public const int LinesMax = 10;
 
-    private readonly Queue<string> _lines = new(Kept);
+    private readonly Queue<string> _lines = new(LinesMax);
 
     public void Add(string line)
     {
         lock (_lines)
         {
-            if (_lines.Count == Kept)
+            if (_lines.Count == LinesMax)
             {
                 _lines.Dequeue();
             }

@@ -10,13 +10,13 @@ namespace Waverless.Processes.Starting;
 internal sealed class ShimResolver
 {
     private const string Folder = "shims";
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, Task<string>> _programs = new();
 
     /// <summary>Returns the path of the program that a start plan actually runs.</summary>
     /// <param name="plan">Start plan whose program may be a shim.</param>
-    public async Task<string> BehindAsync(StartPlan plan)
+    public async Task<string> ResolveAsync(StartPlan plan)
     {
         if (Path.GetFileName(Path.GetDirectoryName(plan.Program)) != Folder)
         {
@@ -25,13 +25,13 @@ internal sealed class ShimResolver
 
         var variables = plan.Variables.OrderBy(one => one.Key, StringComparer.Ordinal);
         var key = string.Join('\n', variables.Select(one => $"{one.Key}={one.Value}"));
-        var program = await _programs.GetOrAdd($"{plan.Program}\n{key}", _ => AskAsync(plan));
+        var program = await _programs.GetOrAdd($"{plan.Program}\n{key}", _ => RunShimAsync(plan));
         // The cached program may have been uninstalled since it was looked up.
         return File.Exists(program) ? program : plan.Program;
     }
 
     /// <summary>Runs a shim to get the path of the program behind it.</summary>
-    private static async Task<string> AskAsync(StartPlan plan)
+    private static async Task<string> RunShimAsync(StartPlan plan)
     {
         string[]? question = Path.GetFileName(plan.Program) switch
         {
@@ -54,7 +54,7 @@ internal sealed class ShimResolver
                 null,
                 static (_, _) => { }
             );
-            var code = await process.Exited.WaitAsync(_patience);
+            var code = await process.Exited.WaitAsync(_timeout);
             return code == 0 && process.OutputTail is [var program] ? program : plan.Program;
         }
         catch (Exception e) when (e is System.ComponentModel.Win32Exception or TimeoutException)

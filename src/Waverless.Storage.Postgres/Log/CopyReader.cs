@@ -126,7 +126,7 @@ internal static class CopyReader
         }
 
         rest = rest.Slice(reader.Position);
-        into.Record(Whole(key), Whole(value));
+        into.AddRecord(ToSpan(key), ToSpan(value));
         return true;
     }
 
@@ -139,6 +139,6 @@ internal static class CopyReader
         return reader.TryReadBigEndian(out int length) && reader.TryReadExact(length, out column);
     }
 
-    private static ReadOnlySpan<byte> Whole(in ReadOnlySequence<byte> bytes) =>
+    private static ReadOnlySpan<byte> ToSpan(in ReadOnlySequence<byte> bytes) =>
         bytes.IsSingleSegment ? bytes.FirstSpan : bytes.ToArray();
 }

@@ -41,7 +41,7 @@ internal sealed class LogEntry(
     /// <summary>Completes when the outcome is known. May be awaited only once.</summary>
     public ValueTask<LogOutcome> Task => new(this, _source.Version);
 
-    public void Answer(LogOutcome outcome) => _source.SetResult(outcome);
+    public void Complete(LogOutcome outcome) => _source.SetResult(outcome);
 
     /// <summary>
     /// Appends the entry to the log. Returns the number of appended entries: 1, or 0 if the

@@ -15,10 +15,10 @@ internal sealed class LogResolver(
 )
 {
     /// <summary>Time after which the outcome of an append is reported as unknown.</summary>
-    public static readonly TimeSpan ResolveMax = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     public async Task<LogOutcome> ResolveAsync(LogEntry entry)
     {
@@ -27,7 +27,9 @@ internal sealed class LogResolver(
         {
             try
             {
-                var outcome = await TryAsync(entry).WaitAsync(AnswerTimeout).ConfigureAwait(false);
+                var outcome = await TryAsync(entry)
+                    .WaitAsync(ResponseTimeout)
+                    .ConfigureAwait(false);
                 if (outcome is { } clear)
                 {
                     return clear;
@@ -36,14 +38,14 @@ internal sealed class LogResolver(
             catch (Exception e) when (PostgresConnections.IsFailure(e))
             {
                 entry.MayBeStored = true;
-                if (time.GetElapsedTime(began) > ResolveMax)
+                if (time.GetElapsedTime(began) > ResolveTimeout)
                 {
                     PostgresLogMessages.Unresolved(logger, entry.Head.Partition, e.Message);
                     return LogOutcome.Unknown;
                 }
             }
 
-            await Task.Delay(Pause, time).ConfigureAwait(false);
+            await Task.Delay(RetryDelay, time).ConfigureAwait(false);
         }
     }
 

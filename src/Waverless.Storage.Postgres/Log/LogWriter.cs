@@ -24,7 +24,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     /// The first connection stays open. Closing it could cancel a commit that is waiting for a
     /// standby server.
     /// </remarks>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
     private readonly Queue<LogEntry> _waiting = new();
@@ -69,7 +69,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     {
         try
         {
-            var rows = await SendAsync(entry).WaitAsync(AnswerTimeout).ConfigureAwait(false);
+            var rows = await SendAsync(entry).WaitAsync(ResponseTimeout).ConfigureAwait(false);
             if (rows == 1)
             {
                 return LogOutcome.Written;
@@ -117,7 +117,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
             {
                 if (written[i])
                 {
-                    entries[i].Answer(LogOutcome.Written);
+                    entries[i].Complete(LogOutcome.Written);
                 }
                 else
                 {
@@ -128,7 +128,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     }
 
     private async Task ResolveAsync(LogEntry entry) =>
-        entry.Answer(await resolver.ResolveAsync(entry).ConfigureAwait(false));
+        entry.Complete(await resolver.ResolveAsync(entry).ConfigureAwait(false));
 
     private List<LogEntry> Take()
     {
@@ -158,7 +158,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     {
         try
         {
-            return await SendAllAsync(entries).WaitAsync(AnswerTimeout).ConfigureAwait(false);
+            return await SendAllAsync(entries).WaitAsync(ResponseTimeout).ConfigureAwait(false);
         }
         catch (Exception e) when (PostgresConnections.IsFailure(e))
         {

@@ -225,7 +225,7 @@ internal sealed class PostgresLog(
         await using var rows = await command.ExecuteReaderAsync(ct);
         while (await rows.ReadAsync(ct))
         {
-            into.Entry(rows.GetFieldValue<byte[]>(0));
+            into.AddEntry(rows.GetFieldValue<byte[]>(0));
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
     /// connection. The first attempt keeps running, because the primary server may only be waiting
     /// for a standby.
     /// </summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     private long _version;
     private ImmutableArray<ShardOwner> _shards = [];
@@ -32,7 +32,7 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
         {
             return await connections
                 .RunAsync((connection, ct) => RenewAsync(connection, isReady, ct), ct)
-                .WaitAsync(AnswerTimeout, ct);
+                .WaitAsync(ResponseTimeout, ct);
         }
         catch (TimeoutException e)
         {
@@ -57,8 +57,8 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
                         RegistryStatements.Remove,
                         ct,
                         (int)lost.Id.Value,
-                        lost.Life,
-                        lost.Beat
+                        lost.Generation,
+                        lost.Heartbeat
                     ) == 0
                 )
                 {

@@ -25,7 +25,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public async ValueTask ConnectAsync(CancellationToken ct)
     {
-        var connections = Connections();
+        var connections = GetConnections();
         _connection = await connections.OpenAsync(ct);
         _connections = connections;
     }
@@ -46,7 +46,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         context.DemandTransaction();
         if (_connection is null)
         {
-            var connections = Connections();
+            var connections = GetConnections();
             _connection = connections.Open(context.CancellationToken);
             _connections = connections;
         }
@@ -77,7 +77,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         }
     }
 
-    private FunctionConnections Connections() =>
+    private FunctionConnections GetConnections() =>
         cluster.Functions
         ?? throw new InvalidOperationException("The host has not connected to its database yet.");
 }

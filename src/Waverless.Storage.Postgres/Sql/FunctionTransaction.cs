@@ -37,11 +37,11 @@ internal sealed class FunctionTransaction(
     /// Time without an answer to the commit after which the outcome is determined on another
     /// connection.
     /// </summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     public TransactionFailure? Failure { get; private set; }
 
-    public Task Idle { get; private set; } = Task.CompletedTask;
+    public Task WhenIdle { get; private set; } = Task.CompletedTask;
 
     /// <summary>
     /// Records a failure unless one is already recorded. Returns the recorded failure.
@@ -184,8 +184,8 @@ internal sealed class FunctionTransaction(
     private Task SendCommitAsync()
     {
         var committing = CommitWithoutTimeoutAsync();
-        Idle = committing;
-        return committing.WaitAsync(AnswerTimeout);
+        WhenIdle = committing;
+        return committing.WaitAsync(ResponseTimeout);
     }
 
     // Sends COMMIT as a command, because NpgsqlTransaction.CommitAsync would cancel the commit when

@@ -37,7 +37,7 @@ internal static class StoreDetachment
         }
 
         await using var connections = await StoppedCluster.OpenAsync(connectionString, ct);
-        await OwnAsync(connections, Self, ct);
+        await SetOwnerAsync(connections, Self, ct);
         try
         {
             Directory.CreateDirectory(dataFolder);
@@ -45,11 +45,11 @@ internal static class StoreDetachment
         }
         finally
         {
-            await OwnAsync(connections, 0, CancellationToken.None);
+            await SetOwnerAsync(connections, 0, CancellationToken.None);
         }
     }
 
-    private static Task<int> OwnAsync(
+    private static Task<int> SetOwnerAsync(
         PostgresConnections connections,
         int node,
         CancellationToken ct

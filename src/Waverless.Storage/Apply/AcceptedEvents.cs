@@ -23,7 +23,7 @@ internal sealed class AcceptedEvents
     public const int AppBytesMax = 255;
 
     private const byte FloorKind = 0;
-    private const byte NoteKind = 1;
+    private const byte EntryKind = 1;
     private const int SequenceBytes = sizeof(ulong) + sizeof(int);
     private const int SourceBytesMax = 1 + AppBytesMax + 1;
     private const int KeyBytesMax = PartitionKeys.PrefixBytes + 1 + SourceBytesMax + SequenceBytes;
@@ -49,7 +49,7 @@ internal sealed class AcceptedEvents
             {
                 accepted
                     .SourceOf(key[1..^SequenceBytes])
-                    .Notes.Add(Sequence.Read(key[^SequenceBytes..]));
+                    .Entries.Add(Sequence.Read(key[^SequenceBytes..]));
             }
         }
 
@@ -74,8 +74,8 @@ internal sealed class AcceptedEvents
         }
 
         Span<byte> key = stackalloc byte[KeyBytesMax];
-        batch.Put(Note(key, keys, name, sequence), default);
-        if (source.Notes.Count >= 2 * KeptPerSource)
+        batch.Put(WriteEntryKey(key, keys, name, sequence), default);
+        if (source.Entries.Count >= 2 * KeptPerSource)
         {
             Prune(batch, keys, name, source);
         }
@@ -95,15 +95,15 @@ internal sealed class AcceptedEvents
         Source source
     )
     {
-        var count = source.Notes.Count - KeptPerSource;
+        var count = source.Entries.Count - KeptPerSource;
         Span<byte> from = stackalloc byte[KeyBytesMax];
         Span<byte> to = stackalloc byte[KeyBytesMax];
         batch.DeleteRange(
-            Note(from, keys, name, source.Notes[0]),
-            Note(to, keys, name, source.Notes[count])
+            WriteEntryKey(from, keys, name, source.Entries[0]),
+            WriteEntryKey(to, keys, name, source.Entries[count])
         );
-        source.Floor = source.Notes[count - 1];
-        source.Notes.RemoveRange(0, count);
+        source.Floor = source.Entries[count - 1];
+        source.Entries.RemoveRange(0, count);
         var key = batch.Put(
             PartitionKeys.PrefixBytes + 1 + name.Length,
             SequenceBytes,
@@ -115,7 +115,7 @@ internal sealed class AcceptedEvents
         source.Floor.Write(value);
     }
 
-    private static Span<byte> Note(
+    private static Span<byte> WriteEntryKey(
         Span<byte> to,
         PartitionKeys keys,
         ReadOnlySpan<byte> name,
@@ -123,7 +123,7 @@ internal sealed class AcceptedEvents
     )
     {
         var rest = keys.Prefix(to, KeySpace.Accepted);
-        rest[0] = NoteKind;
+        rest[0] = EntryKind;
         name.CopyTo(rest[1..]);
         sequence.Write(rest[(1 + name.Length)..]);
         return to[..(PartitionKeys.PrefixBytes + 1 + name.Length + SequenceBytes)];
@@ -165,7 +165,7 @@ internal sealed class AcceptedEvents
         /// <summary>
         /// Positions of the accepted events after <see cref="Floor"/>, in ascending order.
         /// </summary>
-        public List<Sequence> Notes { get; } = [];
+        public List<Sequence> Entries { get; } = [];
 
         public bool TryAdd(Sequence sequence)
         {
@@ -174,13 +174,13 @@ internal sealed class AcceptedEvents
                 return false;
             }
 
-            var index = Notes.BinarySearch(sequence);
+            var index = Entries.BinarySearch(sequence);
             if (index >= 0)
             {
                 return false;
             }
 
-            Notes.Insert(~index, sequence);
+            Entries.Insert(~index, sequence);
             return true;
         }
     }

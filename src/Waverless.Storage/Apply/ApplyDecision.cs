@@ -26,9 +26,10 @@ internal enum ApplyOutcome
 internal readonly record struct ApplyDecision(ApplyOutcome Outcome, CommitResult Result)
 {
     /// <summary>Creates a decision that returns a result and changes nothing.</summary>
-    public static ApplyDecision Answer(CommitResult result) => new(ApplyOutcome.Answered, result);
+    public static ApplyDecision FromResult(CommitResult result) =>
+        new(ApplyOutcome.Answered, result);
 
     /// <summary>Creates a decision that rejects the commit.</summary>
     public static ApplyDecision Reject(CommitRejection rejection, string reason) =>
-        Answer(CommitResult.Rejected(rejection, reason));
+        FromResult(CommitResult.Rejected(rejection, reason));
 }

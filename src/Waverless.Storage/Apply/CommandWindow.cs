@@ -37,7 +37,7 @@ internal sealed class CommandWindow
                 BinaryPrimitives.ReadUInt64LittleEndian(cursor.Value),
                 BinaryPrimitives.ReadUInt64LittleEndian(cursor.Value[sizeof(ulong)..])
             );
-            window.Remember(BinaryPrimitives.ReadUInt64BigEndian(key), slot);
+            window.SetSlot(BinaryPrimitives.ReadUInt64BigEndian(key), slot);
         }
 
         return window;
@@ -63,7 +63,7 @@ internal sealed class CommandWindow
     /// <summary>Records a command as applied.</summary>
     public void Record(RecordBatch batch, PartitionKeys keys, CommandId id, ulong revision)
     {
-        Remember(id.Client, new Slot(id.Sequence, revision));
+        SetSlot(id.Client, new Slot(id.Sequence, revision));
         keys.Command(
             batch.Put(KeyBytes, ValueBytes, out var value),
             id.Client,
@@ -73,13 +73,13 @@ internal sealed class CommandWindow
         BinaryPrimitives.WriteUInt64LittleEndian(value[sizeof(ulong)..], revision);
         if (_clients.Count > ClientsMax)
         {
-            ForgetSilentest(batch, keys);
+            EvictLeastRecent(batch, keys);
         }
     }
 
     private static int SlotOf(ulong sequence) => (int)(sequence % SlotsPerClient);
 
-    private void Remember(ulong id, Slot slot)
+    private void SetSlot(ulong id, Slot slot)
     {
         if (!_clients.TryGetValue(id, out var client))
         {
@@ -90,7 +90,7 @@ internal sealed class CommandWindow
         client.LastRevision = Math.Max(client.LastRevision, slot.Revision);
     }
 
-    private void ForgetSilentest(RecordBatch batch, PartitionKeys keys)
+    private void EvictLeastRecent(RecordBatch batch, PartitionKeys keys)
     {
         var (id, client) = _clients.MinBy(static c => c.Value.LastRevision);
         for (var i = 0; i < SlotsPerClient; i++)

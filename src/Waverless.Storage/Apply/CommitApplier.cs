@@ -64,12 +64,12 @@ internal sealed class CommitApplier
         skipped.Clear();
         _once.Clear();
         _group.StartCommit();
-        if (commit.CommandId.IsPresent && Repeated(state, commit.CommandId) is { } answer)
+        if (commit.CommandId.IsPresent && CheckDuplicate(state, commit.CommandId) is { } answer)
         {
-            return ApplyDecision.Answer(answer);
+            return ApplyDecision.FromResult(answer);
         }
 
-        _old.Known = state.Known;
+        _old.HeaderCache = state.HeaderCache;
         var storeTimeMs = _old.StoreTimeMs = StoreClock.Next(state.StoreTimeMs, commit.StoreTimeMs);
         if (_check.Decide(state, commit, groupIsEmpty: _batch.Count == 0) is { } decision)
         {
@@ -100,7 +100,9 @@ internal sealed class CommitApplier
         {
             // The commit asked only to erase a key's history, and there was nothing to erase. Do not
             // assign a revision, because each revision pushes an older record out of the change log.
-            return ApplyDecision.Answer(CommitResult.Committed(_identity.At(state.LastRevision)));
+            return ApplyDecision.FromResult(
+                CommitResult.Committed(_identity.At(state.LastRevision))
+            );
         }
 
         _usage.Apply(state, _batch);
@@ -114,7 +116,7 @@ internal sealed class CommitApplier
             state.Commands.Record(_batch, _keys, commit.CommandId, revision);
         }
 
-        state.Known?.Apply(commit, revision);
+        state.HeaderCache?.Apply(commit, revision);
         state.LastRevision = revision;
         state.StoreTimeMs = storeTimeMs;
         return new ApplyDecision(
@@ -138,7 +140,7 @@ internal sealed class CommitApplier
         return commit.CompletionCount > 0;
     }
 
-    private CommitResult? Repeated(PartitionState state, CommandId id) =>
+    private CommitResult? CheckDuplicate(PartitionState state, CommandId id) =>
         state.Commands.Find(id) switch
         {
             0 => null,
@@ -165,7 +167,7 @@ internal sealed class CommitApplier
                 Mutate(o, revision);
                 break;
             case CommitTag.Writer:
-                _changes.By(o.Value);
+                _changes.SetWriter(o.Value);
                 break;
             case CommitTag.Event:
                 if (!AddEvent(state, o, revision, ordinal))
@@ -200,7 +202,7 @@ internal sealed class CommitApplier
                 Put(o, revision, o.DeadlineMs);
                 break;
             case CommitTag.PutFor:
-                Put(o, revision, Later(_old.StoreTimeMs, o.DeadlineMs));
+                Put(o, revision, ComputeDeadline(_old.StoreTimeMs, o.DeadlineMs));
                 break;
             case CommitTag.Expire:
                 Expire(o);
@@ -335,7 +337,7 @@ internal sealed class CommitApplier
             return false;
         }
 
-        if (EventRecord.AsksForOldValue(o.Value))
+        if (EventRecord.WantsOldValue(o.Value))
         {
             var old = _old.Read(KeyArea.Data, o.Key, EventRecord.ValueBytesMax);
             var complete = o;
@@ -402,14 +404,14 @@ internal sealed class CommitApplier
             return false;
         }
 
-        _deferred.Wrote(o.Key);
+        _deferred.OnWritten(o.Key);
         var valueBytes = o.Fingerprint.Length + EventOnce.IdentityBytes;
         var value = PutValue(
             KeyArea.System,
             o.Key,
             valueBytes,
             revision,
-            Later(_old.StoreTimeMs, o.DeadlineMs)
+            ComputeDeadline(_old.StoreTimeMs, o.DeadlineMs)
         );
         o.Fingerprint.CopyTo(value);
         value = value[o.Fingerprint.Length..];
@@ -438,7 +440,7 @@ internal sealed class CommitApplier
                 state.Functions.MoveCursor(_batch, _keys, o.Function, o.Position);
                 break;
             case CommitTag.Forget:
-                PastValues.Remove(_keyspace, _keys, _batch, o);
+                ValueHistory.Remove(_keyspace, _keys, _batch, o);
                 break;
             default:
                 // The remaining operations are conditions, which were already checked.
@@ -454,7 +456,7 @@ internal sealed class CommitApplier
         ReadOnlySpan<byte> record
     )
     {
-        _deferred.Stored(to);
+        _deferred.OnStored(to);
         position = PartitionKeys.Canonical(to, position);
         state.Functions.Add(_batch, _keys, to, function, position);
         var key = _batch.Put(PartitionKeys.EventBytes(function), record.Length, out var value);
@@ -464,10 +466,10 @@ internal sealed class CommitApplier
 
     private void Remove(EventState from, ReadOnlySpan<byte> function, EventPosition position)
     {
-        _deferred.Removed(from, function, position);
+        _deferred.OnRemoved(from, function, position);
         _keys.Event(_batch.Delete(PartitionKeys.EventBytes(function)), from, function, position);
     }
 
-    private static long Later(long storeTimeMs, long lifetimeMs) =>
+    private static long ComputeDeadline(long storeTimeMs, long lifetimeMs) =>
         storeTimeMs > long.MaxValue - lifetimeMs ? long.MaxValue : storeTimeMs + lifetimeMs;
 }

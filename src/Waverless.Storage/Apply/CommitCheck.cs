@@ -82,13 +82,13 @@ internal sealed class CommitCheck(
 
             if (!o.Tag.IsCondition())
             {
-                Note(o);
+                Capture(o);
                 continue;
             }
 
-            if (!Holds(state, o))
+            if (!IsSatisfied(state, o))
             {
-                return ApplyDecision.Answer(CommitResult.ConditionFailed(condition));
+                return ApplyDecision.FromResult(CommitResult.ConditionFailed(condition));
             }
 
             condition++;
@@ -100,7 +100,7 @@ internal sealed class CommitCheck(
     }
 
     /// <summary>Remembers data from an operation, such as a quota, for later checks.</summary>
-    private void Note(in CommitOperation o)
+    private void Capture(in CommitOperation o)
     {
         if (o.Tag == CommitTag.Quota)
         {
@@ -190,18 +190,18 @@ internal sealed class CommitCheck(
             )
             : null;
 
-    private bool Holds(PartitionState state, in CommitOperation o) =>
+    private bool IsSatisfied(PartitionState state, in CommitOperation o) =>
         o.Tag switch
         {
             CommitTag.RequireRevision => old.TryGetRevision(o.Area, o.Key, out var found)
                 && found == o.Number,
             CommitTag.RequireAbsent => !old.TryGetRevision(o.Area, o.Key, out _),
             CommitTag.RequirePresent => old.TryGetRevision(o.Area, o.Key, out _),
-            CommitTag.RequireEvent => IsThere(o.State, o.Function, o.Position),
+            CommitTag.RequireEvent => EventExists(o.State, o.Function, o.Position),
             _ => RangeUnchanged(state, o.Key, o.Value, o.Number),
         };
 
-    private bool IsThere(EventState state, ReadOnlySpan<byte> function, EventPosition position)
+    private bool EventExists(EventState state, ReadOnlySpan<byte> function, EventPosition position)
     {
         Span<byte> key = stackalloc byte[PartitionKeys.EventBytes(function)];
         keys.Event(key, state, function, position);

@@ -17,7 +17,7 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     /// For each timer or idempotency key that the commit changes: whether its record exists after the
     /// commit.
     /// </summary>
-    private readonly Dictionary<byte[], bool> _left = new(SpanKeyComparer.Instance);
+    private readonly Dictionary<byte[], bool> _existsAfter = new(SpanKeyComparer.Instance);
 
     /// <summary>Keys of the delayed messages that the commit has removed so far.</summary>
     private readonly HashSet<byte[]> _removed = new(SpanKeyComparer.Instance);
@@ -38,14 +38,14 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
             var after = state.Deferred.Timers + change.Timers;
             if (change.Timers > 0 && after > allowed.Timers)
             {
-                return Refuse(check, $"{after} timers", allowed.Timers);
+                return Reject(check, $"{after} timers", allowed.Timers);
             }
 
-            var messages = Delayed(commit);
+            var messages = CountDelayed(commit);
             after = state.Deferred.Messages + messages;
             if (messages > 0 && after > allowed.Messages)
             {
-                return Refuse(check, $"{after} delayed messages", allowed.Messages);
+                return Reject(check, $"{after} delayed messages", allowed.Messages);
             }
         }
 
@@ -56,16 +56,16 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     /// <summary>
     /// Increments the count of idempotency keys if the written record is a new idempotency key.
     /// </summary>
-    public void Wrote(ReadOnlySpan<byte> key)
+    public void OnWritten(ReadOnlySpan<byte> key)
     {
-        if (IdempotencyScope.IsOne(key) && !old.TryGet(KeyArea.System, key, out _))
+        if (IdempotencyScope.IsRecordKey(key) && !old.TryGet(KeyArea.System, key, out _))
         {
             _change += new DeferredCounts(0, 0, 1);
         }
     }
 
     /// <summary>Counts a new event if it is a delayed message.</summary>
-    public void Stored(EventState to)
+    public void OnStored(EventState to)
     {
         if (to == EventState.Delayed)
         {
@@ -77,7 +77,7 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     /// Decrements the count of delayed messages for an event that is about to be removed. Has no
     /// effect unless the event is a delayed message that still exists.
     /// </summary>
-    public void Removed(EventState from, ReadOnlySpan<byte> function, EventPosition position)
+    public void OnRemoved(EventState from, ReadOnlySpan<byte> function, EventPosition position)
     {
         if (from != EventState.Delayed)
         {
@@ -104,7 +104,7 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
         DeferredRecord.Write(batch, keys, state.Deferred);
     }
 
-    private static ApplyDecision Refuse(CommitCheck check, string what, long max) =>
+    private static ApplyDecision Reject(CommitCheck check, string what, long max) =>
         ApplyDecision.Reject(
             check.IsReserve ? CommitRejection.StorageFull : CommitRejection.Overloaded,
             $"commit: the partition would have {what}, but the limit is {max}"
@@ -114,7 +114,7 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     /// Returns the number of delayed messages that the commit adds to this partition, including
     /// those that may later be skipped as duplicates.
     /// </summary>
-    private static int Delayed(Commit commit)
+    private static int CountDelayed(Commit commit)
     {
         var count = 0;
         var reader = commit.Read();
@@ -134,15 +134,15 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     /// </summary>
     private DeferredCounts Measure(Commit commit)
     {
-        _left.Clear();
-        var byKey = _left.GetAlternateLookup<ReadOnlySpan<byte>>();
+        _existsAfter.Clear();
+        var byKey = _existsAfter.GetAlternateLookup<ReadOnlySpan<byte>>();
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
             if (
                 o.Tag.IsMutation()
                 && DeferredRecord.OfValue(o.Area, o.Key) != default
-                && Leaves(o) is { } left
+                && ExistsAfter(o) is { } left
             )
             {
                 byKey[o.Key] = left;
@@ -150,7 +150,7 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
         }
 
         var (timers, keys) = (0, 0);
-        foreach (var (key, left) in _left)
+        foreach (var (key, left) in _existsAfter)
         {
             var more = (left ? 1 : 0) - (old.TryGet(KeyArea.System, key, out _) ? 1 : 0);
             _ = TimerKeys.IsTimer(key) ? timers += more : keys += more;
@@ -162,7 +162,7 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
     /// <summary>
     /// Returns whether a record exists after an operation. Null if the operation has no effect.
     /// </summary>
-    private bool? Leaves(in CommitOperation o)
+    private bool? ExistsAfter(in CommitOperation o)
     {
         switch (o.Tag)
         {

@@ -61,7 +61,7 @@ internal static class DeferredRecord
     public static DeferredCounts OfValue(KeyArea area, ReadOnlySpan<byte> key) =>
         area != KeyArea.System ? default
         : TimerKeys.IsTimer(key) ? new(1, 0)
-        : IdempotencyScope.IsOne(key) ? new(0, 0, 1)
+        : IdempotencyScope.IsRecordKey(key) ? new(0, 0, 1)
         : default;
 
     /// <summary>

@@ -16,7 +16,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     public long StoreTimeMs { get; set; }
 
     /// <summary>Cache of value headers. Null if every header must be read from the store.</summary>
-    public KnownValues? Known { get; set; }
+    public ValueHeaderCache? HeaderCache { get; set; }
 
     /// <summary>
     /// Finds the revision that wrote a key's value. Returns false if the key is absent or expired.
@@ -35,7 +35,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     public bool TryGet(KeyArea area, ReadOnlySpan<byte> key, out OldValue found)
     {
         // Only app data is cached, because system records are rarely read twice.
-        var known = area == KeyArea.Data ? Known : null;
+        var known = area == KeyArea.Data ? HeaderCache : null;
         if (known?.TryGet(key, out var header) != true)
         {
             header = Read(area, key);

@@ -46,7 +46,7 @@ internal sealed class PartitionState
     /// the partition uses a shared log, because the cache would then contain changes that are not
     /// stored yet.
     /// </summary>
-    public KnownValues? Known { get; set; }
+    public ValueHeaderCache? HeaderCache { get; set; }
 
     /// <summary>Functions that have ever had events.</summary>
     public FunctionRegistry Functions { get; }

@@ -15,7 +15,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     /// <summary>
     /// Length in bytes of each changed key's value after the commit. -1 if the key is deleted.
     /// </summary>
-    private readonly Dictionary<byte[], int> _left = new(SpanKeyComparer.Instance);
+    private readonly Dictionary<byte[], int> _lengthsAfter = new(SpanKeyComparer.Instance);
 
     private Usage _change;
 
@@ -47,7 +47,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         }
 
         Measure(commit);
-        return quota is { } allowed ? Compare(state.Usage.Value, allowed) : null;
+        return quota is { } allowed ? CheckQuota(state.Usage.Value, allowed) : null;
     }
 
     /// <summary>Updates the partition's stored usage (keys and bytes) for an accepted commit.</summary>
@@ -68,20 +68,20 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     /// otherwise null. Commits that do not raise them are accepted even if the quota is already
     /// exceeded.
     /// </summary>
-    private ApplyDecision? Compare(Usage usage, Usage allowed)
+    private ApplyDecision? CheckQuota(Usage usage, Usage allowed)
     {
         var (keysAfter, bytesAfter) = (usage.Keys + _change.Keys, usage.Bytes + _change.Bytes);
         if (_change.Keys > 0 && keysAfter > allowed.Keys)
         {
-            return Refuse($"{keysAfter} keys", $"{allowed.Keys}");
+            return Reject($"{keysAfter} keys", $"{allowed.Keys}");
         }
 
         return _change.Bytes > 0 && bytesAfter > allowed.Bytes
-            ? Refuse($"{bytesAfter} bytes", $"{allowed.Bytes}")
+            ? Reject($"{bytesAfter} bytes", $"{allowed.Bytes}")
             : null;
     }
 
-    private static ApplyDecision Refuse(string what, string max) =>
+    private static ApplyDecision Reject(string what, string max) =>
         ApplyDecision.Reject(
             CommitRejection.QuotaExceeded,
             $"commit: the app would have {what}, but its quota is {max}; delete data first"
@@ -94,7 +94,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         {
             while (reader.TryRead(out var only))
             {
-                if (Counts(only) && Leaves(only) is { } left)
+                if (IsCounted(only) && LengthAfter(only) is { } left)
                 {
                     Add(only.Area, only.Key, left);
                 }
@@ -105,12 +105,12 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
 
         // If several operations touch one key, only the last one counts, and the old value is
         // subtracted once.
-        _left.Clear();
-        var byKey = _left.GetAlternateLookup<ReadOnlySpan<byte>>();
+        _lengthsAfter.Clear();
+        var byKey = _lengthsAfter.GetAlternateLookup<ReadOnlySpan<byte>>();
         Span<byte> stack = stackalloc byte[StackKeyBytesMax];
         while (reader.TryRead(out var o))
         {
-            if (Counts(o) && Leaves(o) is { } left)
+            if (IsCounted(o) && LengthAfter(o) is { } left)
             {
                 var length = 1 + o.Key.Length;
                 var key = length <= StackKeyBytesMax ? stack[..length] : new byte[length];
@@ -120,20 +120,20 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
             }
         }
 
-        foreach (var (key, left) in _left)
+        foreach (var (key, left) in _lengthsAfter)
         {
             Add((KeyArea)key[0], key.AsSpan(1), left);
         }
     }
 
-    private static bool Counts(in CommitOperation o) =>
+    private static bool IsCounted(in CommitOperation o) =>
         o.Tag.IsMutation() && (o.Area == KeyArea.Data || BlobKeys.IsChunk(o.Key));
 
     /// <summary>
     /// Returns the length of a key's value after an operation. -1 if the key is deleted, null if
     /// the operation has no effect.
     /// </summary>
-    private int? Leaves(in CommitOperation o)
+    private int? LengthAfter(in CommitOperation o)
     {
         switch (o.Tag)
         {

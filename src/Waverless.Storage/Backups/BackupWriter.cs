@@ -68,12 +68,12 @@ internal sealed class BackupWriter(string folder)
         }
 
         FolderCopy.FlushNames(_partial);
-        Failpoints.Pass(Failpoint.BackupCopied);
+        Failpoints.Hit(Failpoint.BackupCopied);
         Directory.Move(_partial, folder);
         FolderSync.Flush(Path.GetDirectoryName(folder)!);
         return manifest;
     }
 
     /// <summary>Deletes the incomplete backup.</summary>
-    public void GiveUp() => FolderCopy.Delete(_partial);
+    public void Abort() => FolderCopy.Delete(_partial);
 }

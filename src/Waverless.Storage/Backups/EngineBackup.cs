@@ -16,7 +16,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
     : IDisposable
 {
     private readonly string _store = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _semaphore = new(1, 1);
 
     /// <summary>Makes a backup.</summary>
     /// <param name="backup">Folder to create.</param>
@@ -31,7 +31,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
     )
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(backup));
-        await TakeTurnAsync(ct);
+        await AcquireAsync(ct);
         try
         {
             return (await Task.Run(() => CopyAsync(full, beside, ct), ct)).Report(full);
@@ -54,17 +54,17 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
         }
         finally
         {
-            _turn.Release();
+            _semaphore.Release();
         }
     }
 
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _semaphore.Dispose();
 
-    private async Task TakeTurnAsync(CancellationToken ct)
+    private async Task AcquireAsync(CancellationToken ct)
     {
         try
         {
-            await _turn.WaitAsync(ct);
+            await _semaphore.WaitAsync(ct);
         }
         catch (ObjectDisposedException e)
         {
@@ -93,9 +93,9 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
         {
             FolderCopy.Delete(checkpoint);
             database.Checkpoint(checkpoint);
-            Failpoints.Pass(Failpoint.BackupCheckpointed);
+            Failpoints.Hit(Failpoint.BackupCheckpointed);
             var created = time.GetUtcNow();
-            DiskRoom.Check(Path.GetDirectoryName(backup)!, BytesOf(checkpoint));
+            DiskSpace.Check(Path.GetDirectoryName(backup)!, BytesOf(checkpoint));
             var (incarnation, partitions) = Read(checkpoint);
             await writer.AddAsync(BackupLayout.Store, checkpoint, IsData, ct);
             foreach (var (part, source) in beside)
@@ -122,7 +122,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
             FolderCopy.Delete(checkpoint);
             if (!isComplete)
             {
-                writer.GiveUp();
+                writer.Abort();
             }
         }
     }
@@ -141,7 +141,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
     {
         using var keyspace = new RocksKeyspace(RocksDatabase.OpenReadOnly(checkpoint), checkpoint);
         var partitions = PartitionDirectory
-            .Names(keyspace)
+            .ReadEntries(keyspace)
             .Select(name => new BackupEntry(
                 name.Id.App,
                 name.Id.Number,

@@ -50,7 +50,7 @@ internal static class RestoreStamp
     /// </summary>
     public static void JumpAll(RecordBatch batch, IKeyspace keyspace, DateTimeOffset now)
     {
-        foreach (var (_, number, _) in PartitionDirectory.Names(keyspace))
+        foreach (var (_, number, _) in PartitionDirectory.ReadEntries(keyspace))
         {
             Jump(batch, new PartitionKeys(number), keyspace, now);
         }

@@ -10,7 +10,7 @@ namespace Waverless.Storage.Backups;
 internal static class RestoreSwap
 {
     /// <summary>Commits a restore. All files of the backup must already be copied.</summary>
-    public static void Decide(string store)
+    public static void Commit(string store)
     {
         Directory.Move(BackupLayout.Restoring(store), BackupLayout.Restored(store));
         FolderSync.Flush(Path.GetDirectoryName(store)!);
@@ -51,13 +51,13 @@ internal static class RestoreSwap
             FolderSync.Flush(replaced);
             FolderSync.Flush(parent);
             reached?.Invoke(RestoreStep.OldMoved);
-            Failpoints.Pass(Failpoint.RestoreOldMoved);
+            Failpoints.Hit(Failpoint.RestoreOldMoved);
         }
 
         Directory.Move(part, place);
         FolderSync.Flush(parent);
         FolderSync.Flush(BackupLayout.Restored(store));
         reached?.Invoke(RestoreStep.NewMoved);
-        Failpoints.Pass(Failpoint.RestoreNewMoved);
+        Failpoints.Hit(Failpoint.RestoreNewMoved);
     }
 }

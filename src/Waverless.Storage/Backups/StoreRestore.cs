@@ -18,7 +18,7 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
     {
         var manifest = BackupReader.Read(backup);
         Directory.CreateDirectory(Path.GetDirectoryName(store)!);
-        DiskRoom.Check(Path.GetDirectoryName(store)!, manifest.Files.Sum(file => file.Bytes));
+        DiskSpace.Check(Path.GetDirectoryName(store)!, manifest.Files.Sum(file => file.Bytes));
         RestoreSwap.Finish(store);
         var replaced = RocksFolder.IncarnationOf(store);
         var restoring = BackupLayout.Restoring(store);
@@ -27,11 +27,11 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
         {
             await CopyAsync(manifest, restoring, ct);
             Reached?.Invoke(RestoreStep.Copied);
-            Failpoints.Pass(Failpoint.RestoreCopied);
+            Failpoints.Hit(Failpoint.RestoreCopied);
             RestoreStamp.Write(Path.Combine(restoring, BackupLayout.Store), replaced, now);
             FlushAll(restoring);
             Reached?.Invoke(RestoreStep.Stamped);
-            Failpoints.Pass(Failpoint.RestoreStamped);
+            Failpoints.Hit(Failpoint.RestoreStamped);
 
             // This call throws if another process opened the old store during the copy and still uses
             // it.
@@ -43,9 +43,9 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
             throw;
         }
 
-        RestoreSwap.Decide(store);
+        RestoreSwap.Commit(store);
         Reached?.Invoke(RestoreStep.Decided);
-        Failpoints.Pass(Failpoint.RestoreDecided);
+        Failpoints.Hit(Failpoint.RestoreDecided);
         RestoreSwap.Finish(store, Reached);
         return manifest;
     }

@@ -100,7 +100,7 @@ internal sealed class StorageMetrics
         _meter.CreateObservableGauge(
             "waverless.storage.disk.free",
             () =>
-                DiskRoom.FreeBytes(folder) is { } free
+                DiskSpace.FreeBytes(folder) is { } free
                     ? [new Measurement<long>(free)]
                     : Array.Empty<Measurement<long>>(),
             "By",
@@ -112,7 +112,7 @@ internal sealed class StorageMetrics
     public long Begin() => _duration.Enabled ? _time.GetTimestamp() : 0;
 
     /// <summary>Records the metrics of a commit group after its write has ended.</summary>
-    public void Wrote(long began, int bytes, bool isWritten)
+    public void RecordWrite(long began, int bytes, bool isWritten)
     {
         if (began != 0)
         {
@@ -130,7 +130,7 @@ internal sealed class StorageMetrics
     }
 
     /// <summary>Records the number of commits in a group.</summary>
-    public void Grouped(int commits) => _groups.Record(commits);
+    public void RecordGroup(int commits) => _groups.Record(commits);
 
     /// <summary>
     /// Returns the sizes of the store. All are zero if the store closes during the call.
@@ -139,7 +139,7 @@ internal sealed class StorageMetrics
     {
         try
         {
-            return keyspace.Sizes();
+            return keyspace.GetSizes();
         }
         catch (Kv.StorageException)
         {

@@ -29,7 +29,7 @@ internal sealed class EngineContext
     public required TimeProvider Time { get; init; }
 
     /// <summary>Identity of the store.</summary>
-    public required StoreIdentity Life { get; init; }
+    public required StoreIdentity Identity { get; init; }
 
     /// <summary>
     /// Partition numbers that the store had already assigned when the engine was opened.
@@ -38,12 +38,12 @@ internal sealed class EngineContext
 
     /// <summary>
     /// Whether revision numbers of new partitions start at a time-based number
-    /// (<see cref="Maintenance.IStoreIdentity.BeginRevisionsByTime"/>).
+    /// (<see cref="Maintenance.IStoreIdentity.UseTimeBasedRevisions"/>).
     /// </summary>
     public bool BeginsRevisionsByTime { get; set; }
 
     /// <summary>Incarnation of the store.</summary>
-    public uint Incarnation => Life.Incarnation;
+    public uint Incarnation => Identity.Incarnation;
 
     /// <summary>Metrics of the store. Null if no metrics are recorded.</summary>
     public StorageMetrics? Metrics { get; init; }
@@ -94,7 +94,7 @@ internal sealed class EngineContext
 
         var began = Metrics?.Begin() ?? 0;
         var outcome = Keyspace.Write(batch, Sync);
-        Metrics?.Wrote(began, batch.Bytes, outcome.IsWritten);
+        Metrics?.RecordWrite(began, batch.Bytes, outcome.IsWritten);
         if (!outcome.IsWritten || _health == StorageHealth.Full)
         {
             ChangeHealth(outcome);
@@ -110,7 +110,7 @@ internal sealed class EngineContext
     /// contains only a copy.
     /// </param>
     /// <exception cref="Kv.StorageException">The write failed.</exception>
-    public void Demand(RecordBatch batch, bool sync)
+    public void WriteOrThrow(RecordBatch batch, bool sync)
     {
         var outcome = Keyspace.Write(batch, sync && SharedLog is null);
         if (!outcome.IsWritten)

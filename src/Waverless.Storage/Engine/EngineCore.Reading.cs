@@ -18,7 +18,7 @@ internal sealed partial class EngineCore
         var partition = _directory.Find(p);
         if (_closed || partition is null || !partition.HasReached(how))
         {
-            return GetLaterAsync(p, key, how, into, ct);
+            return GetSlowAsync(p, key, how, into, ct);
         }
 
         return new(Get(partition, key, how, into));
@@ -33,7 +33,7 @@ internal sealed partial class EngineCore
     )
     {
         ThrowIfClosed();
-        if (await ReachAsync(p, how, ct) is not { } partition)
+        if (await WaitForRevisionAsync(p, how, ct) is not { } partition)
         {
             _context.ThrowIfStale();
             return new KvPage([], null);
@@ -60,7 +60,7 @@ internal sealed partial class EngineCore
     )
     {
         ThrowIfClosed();
-        if (await ReachAsync(p, how, ct) is not { } partition)
+        if (await WaitForRevisionAsync(p, how, ct) is not { } partition)
         {
             _context.ThrowIfStale();
             return new EmptySnapshot();
@@ -151,7 +151,7 @@ internal sealed partial class EngineCore
         var needed = revision == 0 ? partition.Queue?.Applied ?? 0 : revision;
         return partition.Progress.Last >= needed
             ? default
-            : new ValueTask(ReachAsync(p, new ReadOptions(needed), ct).AsTask());
+            : new ValueTask(WaitForRevisionAsync(p, new ReadOptions(needed), ct).AsTask());
     }
 
     private KvRead Get(Partition partition, KvKey key, ReadOptions how, IBufferWriter<byte> into)
@@ -180,7 +180,7 @@ internal sealed partial class EngineCore
         return read;
     }
 
-    private async ValueTask<KvRead> GetLaterAsync(
+    private async ValueTask<KvRead> GetSlowAsync(
         PartitionId p,
         KvKey key,
         ReadOptions how,
@@ -189,7 +189,7 @@ internal sealed partial class EngineCore
     )
     {
         ThrowIfClosed();
-        if (await ReachAsync(p, how, ct) is { } partition)
+        if (await WaitForRevisionAsync(p, how, ct) is { } partition)
         {
             return Get(partition, key, how, into);
         }
@@ -202,7 +202,7 @@ internal sealed partial class EngineCore
     /// Waits until a partition has reached the requested revision, and returns the partition. Null
     /// if it does not exist.
     /// </summary>
-    private async ValueTask<Partition?> ReachAsync(
+    private async ValueTask<Partition?> WaitForRevisionAsync(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct

@@ -44,9 +44,9 @@ internal sealed partial class EngineCore
     public uint Incarnation => _context.Incarnation;
 
     /// <summary>Identity of the store.</summary>
-    public StoreIdentity Life => _context.Life;
+    public StoreIdentity Identity => _context.Identity;
 
-    /// <summary>See <see cref="IStoreIdentity.BeginRevisionsByTime"/>.</summary>
+    /// <summary>See <see cref="IStoreIdentity.UseTimeBasedRevisions"/>.</summary>
     public void BeginRevisionsByTime() => _context.BeginsRevisionsByTime = true;
 
     /// <summary>Whether triggers are paused, so that no event may start a function.</summary>
@@ -59,7 +59,7 @@ internal sealed partial class EngineCore
         {
             lock (_secretGate)
             {
-                return _secret ??= NodeRecord.Secret(_context.Keyspace);
+                return _secret ??= NodeRecord.GetOrCreateSecret(_context.Keyspace);
             }
         }
     }
@@ -82,7 +82,7 @@ internal sealed partial class EngineCore
             // This engine writes to a shared log. A new partition must be created in that log before
             // it is created locally.
             return _directory.Find(p) is { } known ? known.Sequencer.CommitAsync(commit, ct)
-                : PartitionDirectory.RefusalOf(p) is { } malformed ? new(malformed)
+                : PartitionDirectory.Validate(p) is { } malformed ? new(malformed)
                 : CommitFirstAsync(logged, p, commit, ct);
         }
 
@@ -158,8 +158,8 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="IStoreTimes.NewestMs"/>.</summary>
     public long NewestMs(PartitionId p) => _directory.Find(p)?.Progress.StoreTimeMs ?? 0;
 
-    /// <summary>See <see cref="IStoreTimes.FindAhead"/>.</summary>
-    public AheadTimes? FindAhead(PartitionId p, long momentMs)
+    /// <summary>See <see cref="IStoreTimes.FindFutureTimes"/>.</summary>
+    public FutureTimes? FindAhead(PartitionId p, long momentMs)
     {
         ThrowIfClosed();
         return _directory.Find(p) is { } partition
@@ -214,7 +214,7 @@ internal sealed partial class EngineCore
         return _directory.Import(p, incarnation);
     }
 
-    /// <summary>See <see cref="IPartitionTransfer.LastOf"/>.</summary>
+    /// <summary>See <see cref="IPartitionTransfer.LastRevisionOf"/>.</summary>
     public Revision LastOf(PartitionId p) =>
         _directory.Find(p) is { } partition
             ? partition.Identity.At(partition.Progress.Last)
@@ -227,20 +227,20 @@ internal sealed partial class EngineCore
         _directory.Delete(p);
     }
 
-    /// <summary>See <see cref="IPartitionTransfer.Recall"/>.</summary>
+    /// <summary>See <see cref="IPartitionTransfer.LoadNodeState"/>.</summary>
     public byte[]? Recall()
     {
         ThrowIfClosed();
-        return NodeRecord.Read(_context.Keyspace, NodeRecord.Note);
+        return NodeRecord.Read(_context.Keyspace, NodeRecord.ClusterState);
     }
 
-    /// <summary>See <see cref="IPartitionTransfer.Remember"/>.</summary>
+    /// <summary>See <see cref="IPartitionTransfer.SaveNodeState"/>.</summary>
     public void Remember(ReadOnlySpan<byte> note)
     {
         ThrowIfClosed();
         var batch = new RecordBatch();
-        NodeRecord.Put(batch, NodeRecord.Note, note);
-        _context.Demand(batch, sync: true);
+        NodeRecord.Put(batch, NodeRecord.ClusterState, note);
+        _context.WriteOrThrow(batch, sync: true);
     }
 
     /// <summary>See <see cref="IStoreMaintenance.VerifyAsync"/>.</summary>

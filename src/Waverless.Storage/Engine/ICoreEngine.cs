@@ -26,11 +26,11 @@ internal interface ICoreEngine
     /// <exception cref="InvalidOperationException">The engine was not opened.</exception>
     EngineCore Core { get; }
 
-    Guid IStoreIdentity.StoreId => Core.Life.StoreId;
+    Guid IStoreIdentity.StoreId => Core.Identity.StoreId;
 
-    bool IStoreIdentity.IsNewStore => Core.Life.IsNew;
+    bool IStoreIdentity.IsNewStore => Core.Identity.IsNew;
 
-    void IStoreIdentity.BeginRevisionsByTime() => Core.BeginRevisionsByTime();
+    void IStoreIdentity.UseTimeBasedRevisions() => Core.BeginRevisionsByTime();
 
     int IDeferredWork.Watches => Core.Watches;
 
@@ -38,7 +38,7 @@ internal interface ICoreEngine
 
     long IStoreTimes.NewestMs(PartitionId partition) => Core.NewestMs(partition);
 
-    AheadTimes? IStoreTimes.FindAhead(PartitionId partition, long momentMs) =>
+    FutureTimes? IStoreTimes.FindFutureTimes(PartitionId partition, long momentMs) =>
         Core.FindAhead(partition, momentMs);
 
     KeyChanges IChangeHistory.ReadChanges(
@@ -65,14 +65,14 @@ internal interface ICoreEngine
 
     IPartitionExport IPartitionTransfer.Export(PartitionId p) => Core.Export(p);
 
-    Revision IPartitionTransfer.LastOf(PartitionId p) => Core.LastOf(p);
+    Revision IPartitionTransfer.LastRevisionOf(PartitionId p) => Core.LastOf(p);
 
     IPartitionImport IPartitionTransfer.Import(PartitionId p, uint incarnation) =>
         Core.Import(p, incarnation);
 
     void IPartitionTransfer.Delete(PartitionId p) => Core.Delete(p);
 
-    byte[]? IPartitionTransfer.Recall() => Core.Recall();
+    byte[]? IPartitionTransfer.LoadNodeState() => Core.Recall();
 
-    void IPartitionTransfer.Remember(ReadOnlySpan<byte> note) => Core.Remember(note);
+    void IPartitionTransfer.SaveNodeState(ReadOnlySpan<byte> note) => Core.Remember(note);
 }

@@ -37,7 +37,7 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
         }
 
         var last = highestInFiles();
-        var wasInCluster = NodeRecord.Exists(keyspace, NodeRecord.Note);
+        var wasInCluster = NodeRecord.Exists(keyspace, NodeRecord.ClusterState);
         var numbers = new IssuedNumbers(last, wasInCluster ? last : 0);
         var batch = new RecordBatch();
         numbers.Write(batch);

@@ -21,7 +21,7 @@ internal static class NodeRecord
     public const byte Fences = 4;
 
     /// <summary>Information about the cluster, which the node saves for its next start.</summary>
-    public const byte Note = 5;
+    public const byte ClusterState = 5;
 
     /// <summary>
     /// Marks an unfinished import. The key also contains the number of the partition.
@@ -60,7 +60,7 @@ internal static class NodeRecord
 
     /// <summary>Reads the secret for tokens, and creates it if it does not exist.</summary>
     /// <exception cref="StorageException">The write failed.</exception>
-    public static byte[] Secret(IKeyspace keyspace)
+    public static byte[] GetOrCreateSecret(IKeyspace keyspace)
     {
         Span<byte> key = stackalloc byte[KeyBytes];
         WriteKey(key, TokenSecret);

@@ -57,7 +57,7 @@ internal sealed partial class Partition
                 return;
             }
 
-            var before = State().LastRevision;
+            var before = GetState().LastRevision;
             var end = Apply(group, first);
             if (log.IsLost)
             {
@@ -70,20 +70,20 @@ internal sealed partial class Partition
             {
                 // The batch may delete old records of the change log. Update Progress.Floor before the
                 // batch is written, so that watchers can detect that those records are missing.
-                Progress.Floor = _trimmer.TrimInto(_batch, State());
+                Progress.Floor = _trimmer.TrimInto(_batch, GetState());
             }
 
             if (within is not null && _batch.Count > 0)
             {
-                var outcome = await log.WriteAsync(_batch, before, State().LastRevision, within)
+                var outcome = await log.WriteAsync(_batch, before, GetState().LastRevision, within)
                     .ConfigureAwait(log.KeepsScheduler);
-                Written(outcome);
-                Settle(group, first, end, outcome);
+                OnWritten(outcome);
+                Complete(group, first, end, outcome);
                 log.CheckpointIfDue(Progress.Last, queue.OpenConfirmed);
             }
             else
             {
-                Add(new LoggedGroup(group.GetRange(first, end - first), before, State()), queue);
+                Add(new LoggedGroup(group.GetRange(first, end - first), before, GetState()), queue);
             }
 
             first = end;
@@ -100,10 +100,10 @@ internal sealed partial class Partition
         }
 
         var outcome = queue.Write(group, _batch);
-        Written(outcome);
+        OnWritten(outcome);
         if (!outcome.IsWritten)
         {
-            Settle(group.Commits, 0, group.Commits.Count, outcome);
+            Complete(group.Commits, 0, group.Commits.Count, outcome);
         }
     }
 
@@ -125,15 +125,15 @@ internal sealed partial class Partition
     /// Returns the results of a group of commits to their callers, after the shared log has confirmed
     /// or rejected the commits.
     /// </summary>
-    private void SettleLogged(LoggedGroup group, WriteOutcome outcome)
+    private void CompleteLogged(LoggedGroup group, WriteOutcome outcome)
     {
-        Decide(group.Commits, 0, group.Commits.Count, outcome, group.IsAnnounced);
+        HandleOutcome(group.Commits, 0, group.Commits.Count, outcome, group.IsAnnounced);
         if (outcome.IsWritten)
         {
             Progress.Deferred = group.Deferred;
             Progress.Advance(group.Revision, group.StoreTimeMs);
         }
 
-        group.Commits.ForEach(static pending => pending.Answer(pending.Decision.Result));
+        group.Commits.ForEach(static pending => pending.Complete(pending.Decision.Result));
     }
 }

@@ -39,14 +39,14 @@ internal sealed partial class Partition
         if (head is not null)
         {
             Log = new PartitionLog(context, context.SharedLog!, head, Keys);
-            Queue = new LogQueue(context, Log, AnnounceEarly, SettleLogged);
+            Queue = new LogQueue(context, Log, AnnounceEarly, CompleteLogged);
         }
 
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
         _applier = new CommitApplier(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch);
         _trimmer = new ChangeLogTrimmer(context, Keys);
         Sequencer = new PartitionSequencer(this, context);
-        var state = State();
+        var state = GetState();
         Progress = new PartitionProgress(
             state.LastRevision,
             state.ChangeLogFloor,
@@ -91,24 +91,24 @@ internal sealed partial class Partition
     public CommitResult CommitOne(Commit commit)
     {
         _applier.StartGroup();
-        var decision = _applier.Apply(State(), commit, _skipped);
+        var decision = _applier.Apply(GetState(), commit, _skipped);
         if (decision.Outcome != ApplyOutcome.Applied)
         {
             return decision.Result;
         }
 
-        Failpoints.Pass(Failpoint.CommitDecided);
+        Failpoints.Hit(Failpoint.CommitDecided);
         var outcome = Write();
         if (!outcome.IsWritten)
         {
             return Failed(outcome);
         }
 
-        Failpoints.Pass(Failpoint.CommitWritten);
-        _context.Metrics?.Grouped(1);
+        Failpoints.Hit(Failpoint.CommitWritten);
+        _context.Metrics?.RecordGroup(1);
         Announce(decision.Result.Revision, commit, _skipped);
         Publish();
-        Failpoints.Pass(Failpoint.CommitAnnounced);
+        Failpoints.Hit(Failpoint.CommitAnnounced);
         return decision.Result;
     }
 
@@ -122,7 +122,7 @@ internal sealed partial class Partition
         {
             var end = Apply(group, first);
             var outcome = _batch.Count == 0 ? WriteOutcome.Written : Write();
-            Settle(group, first, end, outcome);
+            Complete(group, first, end, outcome);
             first = end;
         }
     }
@@ -134,28 +134,28 @@ internal sealed partial class Partition
     /// Starts recording the keys that commits write, or stops recording if <paramref name="touched"/>
     /// is null. The change log is not trimmed while keys are recorded.
     /// </summary>
-    public void Record(TouchedKeys? touched)
+    public void TrackKeys(TouchedKeys? touched)
     {
         _touched = touched;
         Interlocked.MemoryBarrier();
     }
 
     /// <summary>Marks the partition as deleted and ends its watches.</summary>
-    public void Deleted()
+    public void MarkDeleted()
     {
         _isDeleted = true;
         Progress.End();
     }
 
     /// <summary>Discards the in-memory state. The next commit loads it from the store.</summary>
-    public void Forget() => _state = null;
+    public void DiscardState() => _state = null;
 
-    private PartitionState State()
+    private PartitionState GetState()
     {
         if (_state is null)
         {
             _state = PartitionState.Load(_context.Keyspace, Keys);
-            _state.Known = Log is null ? new KnownValues() : null;
+            _state.HeaderCache = Log is null ? new ValueHeaderCache() : null;
         }
 
         return _state;
@@ -181,7 +181,7 @@ internal sealed partial class Partition
                 return i;
             }
 
-            var decision = _applier.Apply(State(), pending.Commit, pending.Skipped);
+            var decision = _applier.Apply(GetState(), pending.Commit, pending.Skipped);
             if (decision.Outcome == ApplyOutcome.WriteGroupFirst)
             {
                 return i;
@@ -196,13 +196,13 @@ internal sealed partial class Partition
     /// <summary>
     /// Returns the result of each commit to its caller, after the batch has been written or has failed.
     /// </summary>
-    private void Settle(List<PendingCommit> group, int first, int end, in WriteOutcome outcome)
+    private void Complete(List<PendingCommit> group, int first, int end, in WriteOutcome outcome)
     {
-        Decide(group, first, end, outcome);
+        HandleOutcome(group, first, end, outcome);
         Publish();
         for (var i = first; i < end; i++)
         {
-            group[i].Answer(group[i].Decision.Result);
+            group[i].Complete(group[i].Decision.Result);
         }
     }
 
@@ -210,7 +210,7 @@ internal sealed partial class Partition
     /// Handles the outcome of writing a batch of commits. If the write failed, marks the commits as
     /// failed. Otherwise, reports the applied commits to the engine's commit listener.
     /// </summary>
-    private void Decide(
+    private void HandleOutcome(
         List<PendingCommit> group,
         int first,
         int end,
@@ -218,8 +218,8 @@ internal sealed partial class Partition
         bool isAnnounced = false
     )
     {
-        Failpoints.Pass(Failpoint.GroupWritten);
-        _context.Metrics?.Grouped(end - first);
+        Failpoints.Hit(Failpoint.GroupWritten);
+        _context.Metrics?.RecordGroup(end - first);
         for (var i = first; i < end; i++)
         {
             var pending = group[i];
@@ -227,7 +227,7 @@ internal sealed partial class Partition
             {
                 // Commits that changed nothing fail too, because their results may depend on another
                 // commit of this group that was not written.
-                pending.Decision = ApplyDecision.Answer(Failed(outcome));
+                pending.Decision = ApplyDecision.FromResult(Failed(outcome));
             }
             else if (pending.Decision.Outcome == ApplyOutcome.Applied && !isAnnounced)
             {
@@ -239,11 +239,11 @@ internal sealed partial class Partition
     private WriteOutcome Write()
     {
         var outcome = _context.Write(_batch);
-        Written(outcome);
+        OnWritten(outcome);
         return outcome;
     }
 
-    private void Written(in WriteOutcome outcome)
+    private void OnWritten(in WriteOutcome outcome)
     {
         if (!outcome.IsWritten)
         {
@@ -253,11 +253,11 @@ internal sealed partial class Partition
         }
         else
         {
-            // Pairs with the barrier in the method Record. If an export of the partition starts
+            // Pairs with the barrier in TrackKeys. If an export of the partition starts
             // concurrently, this write is either added to _touched or included in the export's
             // snapshot.
             Interlocked.MemoryBarrier();
-            _touched?.Note(_batch);
+            _touched?.Add(_batch);
         }
     }
 

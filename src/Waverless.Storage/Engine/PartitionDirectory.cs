@@ -39,7 +39,7 @@ internal sealed class PartitionDirectory(EngineContext context)
     {
         _fences = ShardFences.Load(context);
         _lastNumber = Math.Max(context.Issued.Last, UnfinishedImports.Delete(context));
-        foreach (var (id, number, offset) in Names(context.Keyspace))
+        foreach (var (id, number, offset) in ReadEntries(context.Keyspace))
         {
             Add(id, number, offset);
             _lastNumber = Math.Max(_lastNumber, number);
@@ -47,7 +47,7 @@ internal sealed class PartitionDirectory(EngineContext context)
     }
 
     /// <summary>Returns the partitions in a keyspace, with their numbers.</summary>
-    public static List<(PartitionId Id, uint Number, uint Offset)> Names(IKeyspace keyspace)
+    public static List<(PartitionId Id, uint Number, uint Offset)> ReadEntries(IKeyspace keyspace)
     {
         var names = new List<(PartitionId, uint, uint)>();
         var keys = new PartitionKeys(NodeNumber);
@@ -108,7 +108,7 @@ internal sealed class PartitionDirectory(EngineContext context)
                 return null;
             }
 
-            if (_fences.Holds(id))
+            if (_fences.IsFenced(id))
             {
                 refusal = PartitionSequencer.Fenced(id);
                 return null;
@@ -211,7 +211,7 @@ internal sealed class PartitionDirectory(EngineContext context)
             var batch = new RecordBatch();
             PutName(batch, id, number, offset);
             UnfinishedImports.Finish(batch, number);
-            context.Demand(batch, sync: true);
+            context.WriteOrThrow(batch, sync: true);
             return Add(id, number, offset, head);
         }
     }
@@ -228,7 +228,7 @@ internal sealed class PartitionDirectory(EngineContext context)
             var batch = new RecordBatch();
             DeleteAll(batch, number);
             UnfinishedImports.Finish(batch, number);
-            context.Demand(batch, sync: false);
+            context.WriteOrThrow(batch, sync: false);
         }
     }
 
@@ -251,11 +251,11 @@ internal sealed class PartitionDirectory(EngineContext context)
             var batch = new RecordBatch();
             WriteName(batch.Delete(NameBytes(id)), id);
             DeleteAll(batch, partition.Keys.Number);
-            context.Demand(batch, sync: true);
+            context.WriteOrThrow(batch, sync: true);
             _partitions.TryRemove(id, out _);
         }
 
-        partition.Deleted();
+        partition.MarkDeleted();
         MovedKeys.Drop(context.Keyspace, partition.Keys.Number, wasVisible: true);
     }
 
@@ -289,7 +289,7 @@ internal sealed class PartitionDirectory(EngineContext context)
     /// Validates a partition id. Returns a rejected commit result if the id is invalid, otherwise
     /// null.
     /// </summary>
-    public static CommitResult? RefusalOf(PartitionId id) =>
+    public static CommitResult? Validate(PartitionId id) =>
         id.Number is < 0 or >= PartitionId.CountMax || id.App.Length == 0
             ? CommitResult.Rejected(
                 CommitRejection.Malformed,
@@ -300,7 +300,7 @@ internal sealed class PartitionDirectory(EngineContext context)
 
     private Partition? Create(PartitionId id, ref CommitResult refusal)
     {
-        if (RefusalOf(id) is { } malformed)
+        if (Validate(id) is { } malformed)
         {
             refusal = malformed;
             return null;
@@ -327,7 +327,7 @@ internal sealed class PartitionDirectory(EngineContext context)
     private Partition Add(PartitionId id, uint number, uint offset, LogHead? head = null)
     {
         var partition = new Partition(context, id, number, offset, head);
-        if (_fences.Holds(id))
+        if (_fences.IsFenced(id))
         {
             // A new partition has no running commits, so there is no need to wait.
             _ = partition.Sequencer.FenceAsync();

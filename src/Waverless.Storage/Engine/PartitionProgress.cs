@@ -14,7 +14,7 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
     private long _messages;
     private long _keys;
     private volatile TaskCompletionSource? _advanced;
-    private volatile bool _isOver;
+    private volatile bool _hasEnded;
 
     /// <summary>Revision number of the newest commit that has the configured durability.</summary>
     public ulong Last => Volatile.Read(ref _last);
@@ -55,7 +55,7 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
         Volatile.Write(ref _storeTimeMs, storeTimeMs);
         Volatile.Write(ref _last, last);
 
-        // Pairs with the barrier in Advanced: either the waiting reader sees the new number, or
+        // Pairs with the barrier in WaitForAdvance: either the waiting reader sees the new number, or
         // this thread sees the reader.
         Interlocked.MemoryBarrier();
         if (_advanced is not null)
@@ -78,11 +78,11 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
             static state => ((PartitionProgress)state!).Wake(),
             this
         );
-        await Advanced(number, ct);
+        await WaitForAdvance(number, ct);
         ct.ThrowIfCancellationRequested();
     }
 
-    private Task Advanced(ulong number, CancellationToken ct)
+    private Task WaitForAdvance(ulong number, CancellationToken ct)
     {
         Task advanced;
         lock (_gate)
@@ -94,7 +94,7 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
         }
 
         Interlocked.MemoryBarrier();
-        return Last > number || ct.IsCancellationRequested || _isOver
+        return Last > number || ct.IsCancellationRequested || _hasEnded
             ? Task.CompletedTask
             : advanced;
     }
@@ -105,9 +105,9 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
     /// </summary>
     public void End()
     {
-        _isOver = true;
+        _hasEnded = true;
 
-        // Pairs with the barrier in Advanced: either the waiting reader sees that _isOver is set,
+        // Pairs with the barrier in WaitForAdvance: either the waiting reader sees that _hasEnded is set,
         // or this thread sees the reader.
         Interlocked.MemoryBarrier();
         Wake();

@@ -99,7 +99,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         lock (_gate)
         {
             _closed = true;
-            return ConfirmAsync(Idle());
+            return ConfirmAsync(WhenIdle());
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         lock (_gate)
         {
             _fenced = true;
-            return ConfirmAsync(Idle());
+            return ConfirmAsync(WhenIdle());
         }
     }
 
@@ -152,7 +152,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
         catch (StorageException e)
         {
-            partition.Forget();
+            partition.DiscardState();
             return Unreadable(e);
         }
         finally
@@ -172,7 +172,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         {
             if (_queue.Count == 0)
             {
-                Free();
+                MarkIdle();
                 return;
             }
         }
@@ -180,14 +180,14 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    private void Free()
+    private void MarkIdle()
     {
         _busy = false;
         _idle?.TrySetResult();
         _idle = null;
     }
 
-    private Task Idle()
+    private Task WhenIdle()
     {
         if (!_busy)
         {
@@ -231,7 +231,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                 return true;
             }
 
-            Free();
+            MarkIdle();
             return false;
         }
     }
@@ -251,7 +251,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
         catch (StorageException e)
         {
-            AnswerRest(Unreadable(e));
+            CompleteRemaining(Unreadable(e));
         }
     }
 
@@ -273,12 +273,12 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                     .ConfigureAwait(log.KeepsScheduler);
                 if (log.IsLost)
                 {
-                    AnswerRest(log.LostResult());
+                    CompleteRemaining(log.LostResult());
                 }
             }
             catch (StorageException e)
             {
-                AnswerRest(Unreadable(e));
+                CompleteRemaining(Unreadable(e));
             }
         }
     }
@@ -287,14 +287,14 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     /// Completes the unanswered commits of the current group with the given result. Called if an
     /// error occurred before those commits were written.
     /// </summary>
-    private void AnswerRest(CommitResult result)
+    private void CompleteRemaining(CommitResult result)
     {
         foreach (var pending in _group)
         {
-            if (!pending.IsAnswered && !pending.IsLogged)
+            if (!pending.IsCompleted && !pending.IsLogged)
             {
-                partition.Forget();
-                pending.Answer(result);
+                partition.DiscardState();
+                pending.Complete(result);
             }
         }
     }

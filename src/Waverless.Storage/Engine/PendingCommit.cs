@@ -67,12 +67,12 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
     public bool IsLogged { get; set; }
 
     /// <summary>Whether the caller has received the result.</summary>
-    public bool IsAnswered { get; private set; }
+    public bool IsCompleted { get; private set; }
 
     /// <summary>Completes the caller's task with a result.</summary>
-    public void Answer(CommitResult result)
+    public void Complete(CommitResult result)
     {
-        IsAnswered = true;
+        IsCompleted = true;
         _source.SetResult(result);
     }
 

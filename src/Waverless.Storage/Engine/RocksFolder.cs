@@ -96,20 +96,20 @@ internal static class RocksFolder
     {
         // The claim is null if another engine has the folder open. In that case, RocksDatabase.Open
         // throws below.
-        var claim = FolderClaim.Take(folder);
+        var claim = FolderClaim.TryAcquire(folder);
         LogMark? mark = null;
         try
         {
             mark = claim is null ? null : LogMark.Open(folder);
             if (
                 mark is not null
-                && LogCheck.Find(folder, mark.Found, listsLost: false) is { } damage
+                && LogCheck.FindDamage(folder, mark.RecordedExtent, listsLost: false) is { } damage
             )
             {
                 throw new StorageException(
                     StorageError.Corrupted,
                     $"storage: the data folder {folder} lacks acknowledged commits: "
-                        + $"{damage.Place}. Restore a backup, or continue without them by running "
+                        + $"{damage.Description}. Restore a backup, or continue without them by running "
                         + "'waverless repair'"
                 );
             }
@@ -132,7 +132,7 @@ internal static class RocksFolder
         {
             NativeErrorKind.Locked => new StorageException(
                 StorageError.FolderInUse,
-                $"storage: the data folder {folder} is in use by {Owner(folder)}",
+                $"storage: the data folder {folder} is in use by {DescribeOwner(folder)}",
                 e
             ),
             NativeErrorKind.Corrupt => new StorageException(
@@ -167,7 +167,7 @@ internal static class RocksFolder
         }
     }
 
-    private static string Owner(string folder)
+    private static string DescribeOwner(string folder)
     {
         try
         {

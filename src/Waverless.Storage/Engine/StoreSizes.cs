@@ -27,12 +27,12 @@ internal static class StoreSizes
             measured.Add(Read(keyspace, partition));
         }
 
-        var sizes = keyspace.Sizes();
+        var sizes = keyspace.GetSizes();
         return new StoreStatistics(
             sizes.TableBytes,
             sizes.LogBytes,
             sizes.MemoryBytes,
-            folder is null ? null : DiskRoom.FreeBytes(folder),
+            folder is null ? null : DiskSpace.FreeBytes(folder),
             measured
         );
     }

@@ -56,7 +56,7 @@ internal sealed class FileHistoryStore(
                 Load([.. HistorySegment.Find(folder)]);
                 Trim(0);
             }
-            catch (Exception e) when (IsOfDisk(e))
+            catch (Exception e) when (IsDiskError(e))
             {
                 Log.HistoryUnusable(logger, e, folder);
             }
@@ -79,7 +79,7 @@ internal sealed class FileHistoryStore(
                 _hasFailed = false;
                 return true;
             }
-            catch (Exception e) when (IsOfDisk(e))
+            catch (Exception e) when (IsDiskError(e))
             {
                 // The content of this file is uncertain, so the next batch starts a new one.
                 Close();
@@ -122,7 +122,7 @@ internal sealed class FileHistoryStore(
         }
     }
 
-    private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException;
+    private static bool IsDiskError(Exception e) => e is IOException or UnauthorizedAccessException;
 
     private static bool TryRead(HistorySegment segment, IHistorySearch search)
     {
@@ -149,7 +149,7 @@ internal sealed class FileHistoryStore(
             }
         }
 
-        _file = segments is [.., var last] ? last.Continue() : null;
+        _file = segments is [.., var last] ? last.OpenForAppend() : null;
         _segments = segments.ToImmutable();
         _isOpen = true;
     }
@@ -182,7 +182,7 @@ internal sealed class FileHistoryStore(
         Trim(_frames.WrittenCount);
         if (_file is null || IsFull(_segments[^1]))
         {
-            Begin();
+            StartSegment();
         }
 
         _segments[^1].Append(_file!, _frames.WrittenSpan, NowMs());
@@ -200,7 +200,7 @@ internal sealed class FileHistoryStore(
         || NowMs() - segment.CreatedMs
             > (long)options.Retention.TotalMilliseconds / SegmentsPerRing;
 
-    private void Begin()
+    private void StartSegment()
     {
         Close();
         if (_segments is [.., { IsEmpty: true } unused])

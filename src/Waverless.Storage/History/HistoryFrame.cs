@@ -35,7 +35,7 @@ internal static class HistoryFrame
     }
 
     /// <summary>Returns whether the record of a complete frame matches its checksum.</summary>
-    public static bool IsSound(ReadOnlySpan<byte> frame) =>
+    public static bool IsValid(ReadOnlySpan<byte> frame) =>
         BinaryPrimitives.ReadUInt32LittleEndian(frame[sizeof(int)..])
         == Checksum(frame[HeadBytes..]);
 

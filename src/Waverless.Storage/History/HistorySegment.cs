@@ -22,7 +22,7 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
     /// <summary>
     /// Maximum time between the end of an invocation and the write of its record.
     /// </summary>
-    private const int HeldUpMs = 10_000;
+    private const int MaxWriteDelayMs = 10_000;
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
 
     private static ReadOnlySpan<byte> Format => "WLHIST01"u8;
@@ -113,7 +113,7 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
     /// Opens the file for appending. Removes an incomplete record that a killed process may have
     /// left at its end.
     /// </summary>
-    public SafeFileHandle Continue()
+    public SafeFileHandle OpenForAppend()
     {
         var bytes = ArrayPool<byte>.Shared.Rent(_bytes);
         try
@@ -123,7 +123,7 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
             var range = new HistoryRange();
             while (
                 HistoryFrame.LengthOf(read[end..]) is var frame and > 0
-                && HistoryFrame.IsSound(read.Slice(end, frame))
+                && HistoryFrame.IsValid(read.Slice(end, frame))
             )
             {
                 range.Add(read.Slice(end + HistoryFrame.HeadBytes, frame - HistoryFrame.HeadBytes));
@@ -170,7 +170,7 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
         Volatile.Read(ref _range)
         ?? new HistoryRange
         {
-            OldestMicros = (createdMs - HeldUpMs) * 1_000,
+            OldestMicros = (createdMs - MaxWriteDelayMs) * 1_000,
             NewestMicros = next?.CreatedMs >= createdMs ? next.CreatedMs * 1_000 : long.MaxValue,
             First = (long.MinValue, 0),
             Last = (long.MaxValue, ulong.MaxValue),
@@ -196,7 +196,7 @@ internal sealed class HistorySegment(string folder, long number, long createdMs)
             for (var index = ends.Count - 1; index > 0; index--)
             {
                 var frame = read[ends[index - 1]..ends[index]];
-                if (HistoryFrame.IsSound(frame) && !search.Visit(frame[HistoryFrame.HeadBytes..]))
+                if (HistoryFrame.IsValid(frame) && !search.Visit(frame[HistoryFrame.HeadBytes..]))
                 {
                     return;
                 }

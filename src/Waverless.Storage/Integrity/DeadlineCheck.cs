@@ -20,7 +20,7 @@ internal sealed class DeadlineCheck(
     private const int HeadBytes = sizeof(long) + 1;
 
     /// <summary>Checks that the deadline of a value, if it has one, is in the index.</summary>
-    public void Value(KeyArea area, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    public void CheckValue(KeyArea area, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
         var deadlineMs = StoredValue.DeadlineMs(stored);
         if (deadlineMs == 0)
@@ -36,7 +36,7 @@ internal sealed class DeadlineCheck(
             || BinaryPrimitives.ReadUInt64LittleEndian(revision) != StoredValue.Revision(stored)
         )
         {
-            Defect($"the deadline of key '{Encoding.UTF8.GetString(key)}' is not in the index");
+            AddDefect($"the deadline of key '{Encoding.UTF8.GetString(key)}' is not in the index");
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class DeadlineCheck(
     /// Checks the format of an entry in the deadline index. An entry whose value has been replaced is
     /// not a defect, because the entry is deleted when its deadline passes.
     /// </summary>
-    public void Entry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
+    public void CheckEntry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
     {
         if (
             entry.Length <= HeadBytes
@@ -52,9 +52,9 @@ internal sealed class DeadlineCheck(
             || value.Length != sizeof(ulong)
         )
         {
-            Defect($"the deadline index entry {Convert.ToHexString(entry)} is invalid");
+            AddDefect($"the deadline index entry {Convert.ToHexString(entry)} is invalid");
         }
     }
 
-    private void Defect(string what) => defects.Add($"{id}: {what}");
+    private void AddDefect(string what) => defects.Add($"{id}: {what}");
 }

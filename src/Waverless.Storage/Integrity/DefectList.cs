@@ -5,21 +5,21 @@ namespace Waverless.Storage.Integrity;
 /// <summary>Counts the defects of a store and collects descriptions of the first ones.</summary>
 internal sealed class DefectList
 {
-    private readonly List<string> _told = [];
+    private readonly List<string> _descriptions = [];
 
     /// <summary>Number of defects.</summary>
     public long Count { get; private set; }
 
     /// <summary>Descriptions of the first defects.</summary>
-    public IReadOnlyList<string> Told => _told;
+    public IReadOnlyList<string> Descriptions => _descriptions;
 
     /// <summary>Adds a defect.</summary>
     public void Add(string defect)
     {
         Count++;
-        if (_told.Count < IntegrityReport.DefectsMax)
+        if (_descriptions.Count < IntegrityReport.DefectsMax)
         {
-            _told.Add(defect);
+            _descriptions.Add(defect);
         }
     }
 }

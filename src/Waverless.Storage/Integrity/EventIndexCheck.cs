@@ -19,21 +19,23 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
     /// <summary>
     /// Checks an event record and returns the revision number of the commit that wrote it.
     /// </summary>
-    public ulong Event(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public ulong CheckEvent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         const int Head = 2;
         if (key.Length < Head || key.Length != Head + key[1] + PartitionKeys.PositionBytes)
         {
-            Defect($"an event's key {Convert.ToHexString(key)} has the wrong length");
+            AddDefect($"an event's key {Convert.ToHexString(key)} has the wrong length");
             return 0;
         }
 
         var state = (EventState)key[0];
         var function = key.Slice(Head, key[1]);
         var position = PartitionKeys.ReadPosition(key[(Head + key[1])..]);
-        if (!Decodes(state, position, value))
+        if (!CanDecode(state, position, value))
         {
-            Defect($"an event of function '{Encoding.UTF8.GetString(function)}' cannot be decoded");
+            AddDefect(
+                $"an event of function '{Encoding.UTF8.GetString(function)}' cannot be decoded"
+            );
         }
 
         Span<byte> entry = stackalloc byte[Head + PartitionKeys.FunctionBytesMax];
@@ -46,17 +48,17 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
     }
 
     /// <summary>
-    /// Checks an entry of the function registry. Call this only after <see cref="Event"/> has been
+    /// Checks an entry of the function registry. Call this only after <see cref="CheckEvent"/> has been
     /// called for all events.
     /// </summary>
-    public void Function(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
+    public void CheckFunction(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
     {
         if (
             value.Length != PartitionKeys.PositionBytes
             || entry.Length < FunctionRegistry.HeadBytes
         )
         {
-            Defect(
+            AddDefect(
                 $"the function registry entry {Convert.ToHexString(entry)} has the wrong length"
             );
             return;
@@ -72,7 +74,9 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
         if ((EventState)entry[0] == EventState.Ready && IsBefore(first, cursor))
         {
             var function = Encoding.UTF8.GetString(entry[FunctionRegistry.HeadBytes..]);
-            Defect($"an event of function '{function}' at {first} is before the cursor {cursor}");
+            AddDefect(
+                $"an event of function '{function}' at {first} is before the cursor {cursor}"
+            );
         }
     }
 
@@ -85,13 +89,17 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
         foreach (var entry in _firsts.Keys)
         {
             var function = Encoding.UTF8.GetString(entry.AsSpan(FunctionRegistry.HeadBytes));
-            Defect(
+            AddDefect(
                 $"function '{function}' has {(EventState)entry[0]} events, but no registry entry"
             );
         }
     }
 
-    private static bool Decodes(EventState state, EventPosition position, ReadOnlySpan<byte> value)
+    private static bool CanDecode(
+        EventState state,
+        EventPosition position,
+        ReadOnlySpan<byte> value
+    )
     {
         try
         {
@@ -108,5 +116,5 @@ internal sealed class EventIndexCheck(PartitionId id, DefectList defects)
     private static bool IsBefore(EventPosition a, EventPosition b) =>
         a.Revision < b.Revision || (a.Revision == b.Revision && a.Ordinal < b.Ordinal);
 
-    private void Defect(string what) => defects.Add($"{id}: {what}");
+    private void AddDefect(string what) => defects.Add($"{id}: {what}");
 }

@@ -30,29 +30,29 @@ internal sealed class HistoryCheck(
     public ulong Last { get; private set; }
 
     /// <summary>Checks a record of the change log.</summary>
-    public void Commit(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
+    public void CheckCommit(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
     {
         if (key.Length != sizeof(ulong))
         {
-            Defect($"a change log key has {key.Length} bytes, expected 8");
+            AddDefect($"a change log key has {key.Length} bytes, expected 8");
             return;
         }
 
         var number = BinaryPrimitives.ReadUInt64BigEndian(key);
         if (Last != 0 && number != Last + 1)
         {
-            Defect($"the change log has revision {number} directly after {Last}");
+            AddDefect($"the change log has revision {number} directly after {Last}");
         }
 
         _first = _first == 0 ? number : _first;
         Last = number;
         try
         {
-            Remember(number, new ChangeRecordReader(record));
+            TrackChanges(number, new ChangeRecordReader(record));
         }
         catch (StorageException)
         {
-            Defect($"the change log record {number} cannot be decoded");
+            AddDefect($"the change log record {number} cannot be decoded");
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class HistoryCheck(
     {
         if (value.Length != sizeof(ulong))
         {
-            Defect($"the stored start of the change log has {value.Length} bytes, expected 8");
+            AddDefect($"the stored start of the change log has {value.Length} bytes, expected 8");
             return;
         }
 
@@ -79,7 +79,7 @@ internal sealed class HistoryCheck(
     {
         if (_first > 0 && _first != _floor + 1)
         {
-            Defect($"the change log starts at revision {_first}, expected {_floor + 1}");
+            AddDefect($"the change log starts at revision {_first}, expected {_floor + 1}");
         }
 
         foreach (var (key, number) in _setBy)
@@ -88,7 +88,7 @@ internal sealed class HistoryCheck(
         }
     }
 
-    private void Remember(ulong number, ChangeRecordReader changes)
+    private void TrackChanges(ulong number, ChangeRecordReader changes)
     {
         var byKey = _setBy.GetAlternateLookup<ReadOnlySpan<byte>>();
         while (changes.MoveNext())
@@ -111,9 +111,9 @@ internal sealed class HistoryCheck(
         if (found != number)
         {
             var shown = Encoding.UTF8.GetString(key);
-            Defect($"key '{shown}' has revision {found}, but {number} in the change log");
+            AddDefect($"key '{shown}' has revision {found}, but {number} in the change log");
         }
     }
 
-    private void Defect(string what) => defects.Add($"{id}: {what}");
+    private void AddDefect(string what) => defects.Add($"{id}: {what}");
 }

@@ -24,7 +24,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
     public IntegrityReport Run(CancellationToken ct)
     {
         VerifyFiles();
-        var partitions = PartitionDirectory.Names(keyspace);
+        var partitions = PartitionDirectory.ReadEntries(keyspace);
         foreach (var (id, number, _) in partitions)
         {
             Walk(id, number, ct);
@@ -36,7 +36,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
             _records,
             _bytes,
             _defects.Count,
-            _defects.Told
+            _defects.Descriptions
         );
     }
 
@@ -68,7 +68,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
                 ct.ThrowIfCancellationRequested();
                 _records++;
                 _bytes += cursor.Key.Length + cursor.Value.Length;
-                check.Record(cursor.Key, cursor.Value);
+                check.CheckRecord(cursor.Key, cursor.Value);
             }
 
             check.End();

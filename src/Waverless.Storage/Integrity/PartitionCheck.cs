@@ -26,30 +26,30 @@ internal sealed class PartitionCheck(
     private DeferredCounts? _deferredStored;
 
     /// <summary>Checks the next record.</summary>
-    public void Record(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void CheckRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var rest = key[PartitionKeys.PrefixBytes..];
         var space = (KeySpace)key[PartitionKeys.PrefixBytes - 1];
         switch (space)
         {
             case KeySpace.Values:
-                Value(KeyArea.Data, rest, value);
+                CheckValue(KeyArea.Data, rest, value);
                 break;
             case KeySpace.Records:
-                Value(KeyArea.System, rest, value);
+                CheckValue(KeyArea.System, rest, value);
                 break;
             case KeySpace.Deadlines:
-                _deadlines.Entry(rest, value);
+                _deadlines.CheckEntry(rest, value);
                 break;
             case KeySpace.Events:
-                _newest = Math.Max(_newest, _events.Event(rest, value));
+                _newest = Math.Max(_newest, _events.CheckEvent(rest, value));
                 _deferred += DeferredRecord.OfEvent(rest);
                 break;
             case KeySpace.Functions:
-                _events.Function(rest, value);
+                _events.CheckFunction(rest, value);
                 break;
             case KeySpace.ChangeLog:
-                _history.Commit(rest, value);
+                _history.CheckCommit(rest, value);
                 break;
             case KeySpace.ChangeLogFloor:
                 _history.SetFloor(value);
@@ -96,7 +96,7 @@ internal sealed class PartitionCheck(
         }
     }
 
-    private void Value(KeyArea area, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    private void CheckValue(KeyArea area, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
         if (
             stored.Length < StoredValue.HeaderBytes(0)
@@ -111,7 +111,7 @@ internal sealed class PartitionCheck(
         _newest = Math.Max(_newest, StoredValue.Revision(stored));
         _counted = _counted.With(PartitionKeys.SpaceOf(area), key, stored);
         _deferred += DeferredRecord.OfValue(area, key);
-        _deadlines.Value(area, key, stored);
+        _deadlines.CheckValue(area, key, stored);
     }
 
     private void Expect(KeySpace space, ReadOnlySpan<byte> key, bool holds)

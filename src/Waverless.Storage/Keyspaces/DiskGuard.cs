@@ -14,28 +14,28 @@ namespace Waverless.Storage.Keyspaces;
 internal sealed class DiskGuard(long reserveBytes, Func<long?> freeBytes)
 {
     /// <summary>Maximum number of bytes to write between two checks of the free space.</summary>
-    public const long LookEveryBytes = 1024 * 1024;
+    public const long CheckIntervalBytes = 1024 * 1024;
 
-    private long _bytesToLook;
+    private long _bytesUntilCheck;
 
     /// <summary>
     /// Returns why a write of the given size is rejected. Null if it is accepted.
     /// </summary>
-    public string? Refuse(int bytes)
+    public string? CheckWrite(int bytes)
     {
-        if (reserveBytes == 0 || Interlocked.Add(ref _bytesToLook, -bytes) >= 0)
+        if (reserveBytes == 0 || Interlocked.Add(ref _bytesUntilCheck, -bytes) >= 0)
         {
             return null;
         }
 
         if (freeBytes() is not { } free)
         {
-            Volatile.Write(ref _bytesToLook, LookEveryBytes);
+            Volatile.Write(ref _bytesUntilCheck, CheckIntervalBytes);
             return null;
         }
 
         var room = free - reserveBytes - bytes;
-        Volatile.Write(ref _bytesToLook, Math.Clamp(room, 0, LookEveryBytes));
+        Volatile.Write(ref _bytesUntilCheck, Math.Clamp(room, 0, CheckIntervalBytes));
         return room >= 0
             ? null
             : $"storage: the disk is full: {free} bytes are free, of which {reserveBytes} are reserved "

@@ -44,5 +44,5 @@ internal interface IKeyspace : IKeyspaceView
     /// <summary>
     /// Returns the sizes of the table files, the write-ahead log and the writes in memory.
     /// </summary>
-    KeyspaceSizes Sizes();
+    KeyspaceSizes GetSizes();
 }

@@ -6,17 +6,17 @@ namespace Waverless.Storage.Keyspaces;
 internal sealed class MemoryKeyspace(MemoryVolume volume) : IKeyspace
 {
     /// <inheritdoc />
-    public int Get(ReadOnlySpan<byte> key, Span<byte> buffer) => Newest().Get(key, buffer);
+    public int Get(ReadOnlySpan<byte> key, Span<byte> buffer) => CurrentView().Get(key, buffer);
 
     /// <inheritdoc />
-    public PinnedValue Pin(ReadOnlySpan<byte> key) => Newest().Pin(key);
+    public PinnedValue Pin(ReadOnlySpan<byte> key) => CurrentView().Pin(key);
 
     /// <inheritdoc />
     public KeyCursor OpenCursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
-        Newest().OpenCursor(from, to);
+        CurrentView().OpenCursor(from, to);
 
     /// <inheritdoc />
-    public IKeyspaceView OpenSnapshot() => Newest();
+    public IKeyspaceView OpenSnapshot() => CurrentView();
 
     /// <inheritdoc />
     public WriteOutcome Write(RecordBatch batch, bool sync)
@@ -42,7 +42,7 @@ internal sealed class MemoryKeyspace(MemoryVolume volume) : IKeyspace
     public Task Closed => Task.CompletedTask;
 
     /// <inheritdoc />
-    public KeyspaceSizes Sizes() =>
+    public KeyspaceSizes GetSizes() =>
         new(0, 0, volume.Records.Sum(r => (long)r.Key.Length + r.Value.Length), false);
 
     /// <inheritdoc />
@@ -51,5 +51,5 @@ internal sealed class MemoryKeyspace(MemoryVolume volume) : IKeyspace
         // The volume keeps the data, so that another engine can open it.
     }
 
-    private MemoryView Newest() => new(volume.Records);
+    private MemoryView CurrentView() => new(volume.Records);
 }

@@ -11,17 +11,17 @@ namespace Waverless.Storage.Keyspaces;
 internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskGuard? guard = null)
     : IKeyspace
 {
-    private readonly RocksView _newest = new(database, snapshot: null);
+    private readonly RocksView _currentView = new(database, snapshot: null);
 
     /// <inheritdoc />
-    public int Get(ReadOnlySpan<byte> key, Span<byte> buffer) => _newest.Get(key, buffer);
+    public int Get(ReadOnlySpan<byte> key, Span<byte> buffer) => _currentView.Get(key, buffer);
 
     /// <inheritdoc />
-    public PinnedValue Pin(ReadOnlySpan<byte> key) => _newest.Pin(key);
+    public PinnedValue Pin(ReadOnlySpan<byte> key) => _currentView.Pin(key);
 
     /// <inheritdoc />
     public KeyCursor OpenCursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
-        _newest.OpenCursor(from, to);
+        _currentView.OpenCursor(from, to);
 
     /// <inheritdoc />
     public IKeyspaceView OpenSnapshot()
@@ -39,7 +39,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     /// <inheritdoc />
     public WriteOutcome Write(RecordBatch batch, bool sync)
     {
-        if (guard?.Refuse(batch.Bytes) is { } full)
+        if (guard?.CheckWrite(batch.Bytes) is { } full)
         {
             return new WriteOutcome(CommitStatus.Rejected, CommitRejection.StorageFull, full);
         }
@@ -69,7 +69,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     {
         try
         {
-            if (!wasVisible || Number("rocksdb.num-snapshots") == 0)
+            if (!wasVisible || GetIntProperty("rocksdb.num-snapshots") == 0)
             {
                 database.DropFiles(from, to);
             }
@@ -101,15 +101,15 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     public Task Closed => database.Closed;
 
     /// <inheritdoc />
-    public KeyspaceSizes Sizes()
+    public KeyspaceSizes GetSizes()
     {
         try
         {
             return new KeyspaceSizes(
-                Number("rocksdb.total-sst-files-size"),
+                GetIntProperty("rocksdb.total-sst-files-size"),
                 LogBytes(),
-                Number("rocksdb.cur-size-all-mem-tables"),
-                Number("rocksdb.is-write-stopped") != 0
+                GetIntProperty("rocksdb.cur-size-all-mem-tables"),
+                GetIntProperty("rocksdb.is-write-stopped") != 0
             );
         }
         catch (ObjectDisposedException e)
@@ -129,7 +129,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
             .EnumerateFiles("*.log")
             .Sum(static file => file.Exists ? file.Length : 0);
 
-    private long Number(string property) =>
+    private long GetIntProperty(string property) =>
         long.TryParse(
             database.Property(property),
             NumberStyles.None,

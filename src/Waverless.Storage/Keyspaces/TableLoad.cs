@@ -44,7 +44,7 @@ internal sealed class TableLoad(
     /// </exception>
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (guard?.Refuse(key.Length + value.Length) is { } full)
+        if (guard?.CheckWrite(key.Length + value.Length) is { } full)
         {
             throw new StorageException(StorageError.Failed, full);
         }

@@ -68,7 +68,7 @@ internal sealed class ChangedKeys
     /// <summary>
     /// Returns the keys in byte order, which matches the index of the checkpoint table.
     /// </summary>
-    public IReadOnlyList<byte[]> InOrder()
+    public IReadOnlyList<byte[]> GetSortedKeys()
     {
         lock (_gate)
         {

@@ -42,7 +42,7 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     /// <summary>Total size of the log entries.</summary>
     public long EntryBytes { get; private set; }
 
-    public void Record(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         _isInOrder =
             _isInOrder && key.SequenceCompareTo(_key.AsSpan(MovedKeys.NumberBytes.._keyBytes)) > 0;
@@ -75,7 +75,7 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
         }
     }
 
-    public void Entry(ReadOnlySpan<byte> records)
+    public void AddEntry(ReadOnlySpan<byte> records)
     {
         CompleteLoad();
         var reader = RecordBatch.Read(records);
@@ -92,8 +92,8 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
                     break;
                 case RecordKind.DeleteRange:
                     _batch.DeleteRange(
-                        MovedKeys.Whole(number, key),
-                        MovedKeys.Whole(number, reader.Value[MovedKeys.NumberBytes..])
+                        MovedKeys.AddPrefix(number, key),
+                        MovedKeys.AddPrefix(number, reader.Value[MovedKeys.NumberBytes..])
                     );
                     break;
                 default:
@@ -148,7 +148,7 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     {
         if (_batch.Count > 0)
         {
-            context.Demand(_batch, sync: false);
+            context.WriteOrThrow(_batch, sync: false);
             _batch.Clear();
         }
     }

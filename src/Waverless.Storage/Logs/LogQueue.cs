@@ -57,13 +57,13 @@ internal sealed class LogQueue(
     {
         lock (_gate)
         {
-            if (MayContinue(untilEmpty))
+            if (CanContinue(untilEmpty))
             {
                 return default;
             }
         }
 
-        return new ValueTask(WaitLongerAsync(untilEmpty));
+        return new ValueTask(WaitSlowAsync(untilEmpty));
     }
 
     /// <summary>
@@ -112,7 +112,7 @@ internal sealed class LogQueue(
 
             // The commit may be durable in the shared log, but missing from the local copy of the
             // partition.
-            log.Lose(LogOutcome.Unknown);
+            log.MarkLost(LogOutcome.Unknown);
         }
 
         Volatile.Write(ref _applied, group.Revision);
@@ -166,20 +166,20 @@ internal sealed class LogQueue(
         }
     }
 
-    private bool MayContinue(bool untilEmpty) =>
+    private bool CanContinue(bool untilEmpty) =>
         untilEmpty
             ? !_isSending
             : _waitingCommits < context.Limits.GroupCommitsMax
                 && _waitingBytes < context.Limits.GroupBytesMax;
 
-    private async Task WaitLongerAsync(bool untilEmpty)
+    private async Task WaitSlowAsync(bool untilEmpty)
     {
         while (true)
         {
             Task changed;
             lock (_gate)
             {
-                if (MayContinue(untilEmpty))
+                if (CanContinue(untilEmpty))
                 {
                     return;
                 }
@@ -246,7 +246,7 @@ internal sealed class LogQueue(
         // events of all earlier commit groups have been reported.
         announce(group);
         group.IsAnnounced = true;
-        group.AnswerEarly();
+        group.ReportResultsEarly();
     }
 
     /// <summary>Sends entries to the shared log until no commit group is waiting.</summary>
@@ -257,14 +257,14 @@ internal sealed class LogQueue(
             var outcome = await sending.ConfigureAwait(log.KeepsScheduler);
             if (outcome != LogOutcome.Written)
             {
-                log.Lose(outcome);
+                log.MarkLost(outcome);
             }
 
             // Send the waiting commits first, so that the database writes them while the results of
             // the previous commits are returned to their callers.
             var next = log.IsLost ? null : Take(mayEnd: false);
             sending = next is null ? default : SendAsync(next);
-            Settle(sent, log.OutcomeOf(outcome));
+            CompleteGroups(sent, log.OutcomeOf(outcome));
             if (next is null)
             {
                 next = Take(mayEnd: true);
@@ -275,7 +275,7 @@ internal sealed class LogQueue(
 
                 if (log.IsLost)
                 {
-                    Settle(next, log.Unavailable());
+                    CompleteGroups(next, log.Unavailable());
                     (sending, next) = (new ValueTask<LogOutcome>(LogOutcome.Written), []);
                 }
                 else
@@ -331,7 +331,7 @@ internal sealed class LogQueue(
             );
     }
 
-    private void Settle(List<LoggedGroup> groups, WriteOutcome outcome)
+    private void CompleteGroups(List<LoggedGroup> groups, WriteOutcome outcome)
     {
         var hasRecords = false;
         lock (_gate)
@@ -360,7 +360,7 @@ internal sealed class LogQueue(
             if (group.Before is { } before)
             {
                 before.Dispose();
-                log.Note(group.Records);
+                log.MarkChanged(group.Records);
                 if (!group.IsAnnounced)
                 {
                     lock (_gate)

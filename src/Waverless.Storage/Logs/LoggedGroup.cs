@@ -53,13 +53,13 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     /// Reports the results of applied commits to the callers that asked for an early result, without
     /// waiting for the shared log to confirm the commits.
     /// </summary>
-    public void AnswerEarly()
+    public void ReportResultsEarly()
     {
         foreach (var pending in commits)
         {
             if (pending.Decision.Outcome == ApplyOutcome.Applied)
             {
-                pending.Commit.Early?.Applied(pending.Decision.Result);
+                pending.Commit.Early?.SetApplied(pending.Decision.Result);
             }
         }
     }

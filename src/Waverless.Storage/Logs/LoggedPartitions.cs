@@ -22,7 +22,7 @@ internal sealed class LoggedPartitions(
     private readonly Dictionary<PartitionId, Task<Partition>> _opening = [];
 
     // For each partition whose last load failed, the newest revision that this node has seen.
-    private readonly ConcurrentDictionary<PartitionId, ulong> _seen = new();
+    private readonly ConcurrentDictionary<PartitionId, ulong> _seenRevisions = new();
 
     /// <summary>
     /// Returns a partition. If the partition does not exist, creates it in the shared log.
@@ -48,9 +48,9 @@ internal sealed class LoggedPartitions(
     {
         var known = Math.Max(
             directory.Find(head.Partition)?.Progress.Last ?? 0,
-            _seen.GetValueOrDefault(head.Partition)
+            _seenRevisions.GetValueOrDefault(head.Partition)
         );
-        _seen[head.Partition] = known;
+        _seenRevisions[head.Partition] = known;
         directory.Delete(head.Partition);
         var import = directory.Import(head.Partition, head.Incarnation);
         try
@@ -60,12 +60,12 @@ internal sealed class LoggedPartitions(
             reader.Flush();
             if (known > read.Revision)
             {
-                read = await JumpAsync(read, import.Number, known, reader.Changed);
+                read = await SkipRevisionsAsync(read, import.Number, known, reader.Changed);
             }
 
             var partition = import.Complete(read);
-            partition.Log!.Adopt(reader);
-            _seen.TryRemove(head.Partition, out _);
+            partition.Log!.AddImported(reader);
+            _seenRevisions.TryRemove(head.Partition, out _);
             return partition;
         }
         finally
@@ -78,7 +78,7 @@ internal sealed class LoggedPartitions(
     /// Skips revision numbers after the database has lost commits of a partition. This prevents the
     /// reuse of revisions that this node has already seen.
     /// </summary>
-    private async Task<LogHead> JumpAsync(
+    private async Task<LogHead> SkipRevisionsAsync(
         LogHead head,
         uint number,
         ulong known,
@@ -103,7 +103,7 @@ internal sealed class LoggedPartitions(
             );
         }
 
-        context.Demand(batch, sync: false);
+        context.WriteOrThrow(batch, sync: false);
         changed.Add(batch);
         return head with { Revision = revision };
     }

@@ -34,7 +34,7 @@ internal sealed class PartitionCheckpoint(
     /// Adds the changes of imported log entries to the next checkpoint. The checkpoint replaces those
     /// entries, so it must contain their changes.
     /// </summary>
-    public void Adopt(LogImport loaded)
+    public void AddImported(LogImport loaded)
     {
         _changed.AddEarlier(loaded.Changed);
         _bytes += loaded.EntryBytes;
@@ -42,7 +42,7 @@ internal sealed class PartitionCheckpoint(
     }
 
     /// <summary>Records the keys of an encoded batch that was appended to the log.</summary>
-    public void Note(ReadOnlySpan<byte> records)
+    public void MarkChanged(ReadOnlySpan<byte> records)
     {
         _changed.Add(RecordBatch.Read(records));
         _bytes += records.Length;
@@ -100,16 +100,16 @@ internal sealed class PartitionCheckpoint(
     {
         // Throw if this node has deleted its copy of the partition, because the snapshot may then be
         // incomplete.
-        DemandOpen();
+        ThrowIfClosed();
         foreach (var (from, to) in changed.Ranges)
         {
             yield return new MovedRecord(from, null, to);
         }
 
         var buffer = new byte[4096];
-        foreach (var key in changed.InOrder())
+        foreach (var key in changed.GetSortedKeys())
         {
-            var whole = MovedKeys.Whole(keys.Number, key);
+            var whole = MovedKeys.AddPrefix(keys.Number, key);
             var length = view.Get(whole, buffer);
             if (length > buffer.Length)
             {
@@ -117,7 +117,7 @@ internal sealed class PartitionCheckpoint(
                 length = view.Get(whole, buffer);
             }
 
-            DemandOpen();
+            ThrowIfClosed();
 
             // A deleted key needs a null value. Do not use a conditional expression here: it would
             // convert a null array to an empty ReadOnlyMemory<byte>.
@@ -131,7 +131,7 @@ internal sealed class PartitionCheckpoint(
         }
     }
 
-    private void DemandOpen()
+    private void ThrowIfClosed()
     {
         if (_isClosed)
         {

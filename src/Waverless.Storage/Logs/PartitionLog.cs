@@ -78,7 +78,7 @@ internal sealed class PartitionLog
             // It is unknown whether the records are stored.
         }
 
-        _context.Metrics?.Wrote(began, records.Length, outcome == LogOutcome.Written);
+        _context.Metrics?.RecordWrite(began, records.Length, outcome == LogOutcome.Written);
         return outcome;
     }
 
@@ -98,7 +98,7 @@ internal sealed class PartitionLog
             .ConfigureAwait(KeepsScheduler);
         if (outcome is not (LogOutcome.Written or LogOutcome.TransactionFailed))
         {
-            Lose(outcome);
+            MarkLost(outcome);
         }
 
         if (outcome != LogOutcome.Written || _isLost)
@@ -111,10 +111,10 @@ internal sealed class PartitionLog
         if (!_context.Keyspace.Write(batch, sync: false).IsWritten)
         {
             // The commit is durable in the log, but missing from the local copy of the partition.
-            Lose(LogOutcome.Unknown);
+            MarkLost(LogOutcome.Unknown);
         }
 
-        _checkpoint.Note(batch.Encoded);
+        _checkpoint.MarkChanged(batch.Encoded);
         return WriteOutcome.Written;
     }
 
@@ -142,7 +142,7 @@ internal sealed class PartitionLog
     /// Marks the keys of a batch as changed, for the next checkpoint. Called after the shared log has
     /// confirmed the batch.
     /// </summary>
-    public void Note(ReadOnlyMemory<byte> records) => _checkpoint.Note(records.Span);
+    public void MarkChanged(ReadOnlyMemory<byte> records) => _checkpoint.MarkChanged(records.Span);
 
     /// <summary>Starts a checkpoint if enough was written since the last one.</summary>
     /// <param name="revision">Revision of the last confirmed commit.</param>
@@ -155,8 +155,8 @@ internal sealed class PartitionLog
         }
     }
 
-    /// <inheritdoc cref="PartitionCheckpoint.Adopt"/>
-    public void Adopt(LogImport loaded) => _checkpoint.Adopt(loaded);
+    /// <inheritdoc cref="PartitionCheckpoint.AddImported"/>
+    public void AddImported(LogImport loaded) => _checkpoint.AddImported(loaded);
 
     /// <summary>Stops a running checkpoint.</summary>
     public Task CloseAsync() => _checkpoint.CloseAsync();
@@ -173,12 +173,12 @@ internal sealed class PartitionLog
     /// <summary>
     /// Stops using the local copy of the partition. The partition must be loaded again.
     /// </summary>
-    public void Lose(LogOutcome outcome)
+    public void MarkLost(LogOutcome outcome)
     {
         if (!_isLost)
         {
             _isLost = true;
-            _source.Lost(_head.Partition, outcome);
+            _source.OnLost(_head.Partition, outcome);
         }
     }
 

@@ -17,13 +17,13 @@ internal static class MovedKeys
     /// Returns whether a key is in a key space for partition data. False for the node's metadata and
     /// for unknown key spaces. The key must not include the partition number.
     /// </summary>
-    public static bool IsOfPartition(ReadOnlySpan<byte> rest) =>
+    public static bool IsPartitionKey(ReadOnlySpan<byte> rest) =>
         rest.Length > 0 && rest[0] is > (byte)KeySpace.Meta and <= (byte)KeySpace.Deferred;
 
     /// <summary>
     /// Returns a key in the form that the store uses: prefixed with the partition number.
     /// </summary>
-    public static byte[] Whole(uint number, ReadOnlySpan<byte> rest)
+    public static byte[] AddPrefix(uint number, ReadOnlySpan<byte> rest)
     {
         var key = new byte[NumberBytes + rest.Length];
         BinaryPrimitives.WriteUInt32BigEndian(key, number);
@@ -33,11 +33,11 @@ internal static class MovedKeys
 
     /// <summary>Opens a cursor over all records of a partition.</summary>
     public static KeyCursor OpenAll(IKeyspaceView view, uint number) =>
-        view.OpenCursor(Whole(number, default), Whole(number + 1, default));
+        view.OpenCursor(AddPrefix(number, default), AddPrefix(number + 1, default));
 
     /// <summary>Adds the deletion of all records of a partition to a batch.</summary>
     public static void DeleteAll(RecordBatch batch, uint number) =>
-        batch.DeleteRange(Whole(number, default), Whole(number + 1, default));
+        batch.DeleteRange(AddPrefix(number, default), AddPrefix(number + 1, default));
 
     /// <summary>
     /// Frees the disk space of a deleted partition or import without waiting for the next compaction.
@@ -46,5 +46,5 @@ internal static class MovedKeys
     /// <param name="number">Number of the partition.</param>
     /// <param name="wasVisible">Whether open snapshots may still read the records.</param>
     public static void Drop(IKeyspace keyspace, uint number, bool wasVisible) =>
-        keyspace.Drop(Whole(number, default), Whole(number + 1, default), wasVisible);
+        keyspace.Drop(AddPrefix(number, default), AddPrefix(number + 1, default), wasVisible);
 }

@@ -33,7 +33,7 @@ internal sealed class PartitionExport : IPartitionExport
 
         // Start tracking changed keys before the snapshot is taken, so that no write is missed.
         _touched = new TouchedKeys(TouchedMax);
-        partition.Record(_touched);
+        partition.TrackKeys(_touched);
         _view = keyspace.OpenSnapshot();
         _cursor = MovedKeys.OpenAll(_view, partition.Keys.Number);
     }
@@ -44,7 +44,7 @@ internal sealed class PartitionExport : IPartitionExport
 
     public bool HasOverflowed => _touched.HasOverflowed;
 
-    public int TouchedCount => _touched.Count;
+    public int ChangedCount => _touched.Count;
 
     public bool ReadNext(List<MovedRecord> into, int bytesMax)
     {
@@ -64,7 +64,7 @@ internal sealed class PartitionExport : IPartitionExport
         return true;
     }
 
-    public bool ReadTouched(List<MovedRecord> into, int bytesMax)
+    public bool ReadChanged(List<MovedRecord> into, int bytesMax)
     {
         for (var bytes = 0; bytes < bytesMax; bytes += into[^1].Bytes)
         {
@@ -88,7 +88,7 @@ internal sealed class PartitionExport : IPartitionExport
 
     public void Dispose()
     {
-        _partition.Record(null);
+        _partition.TrackKeys(null);
         _cursor.Dispose();
         _view.Dispose();
     }
@@ -101,18 +101,18 @@ internal sealed class PartitionExport : IPartitionExport
     {
         var number = _partition.Keys.Number;
         using var cursor = _keyspace.OpenCursor(
-            MovedKeys.Whole(number, from),
-            MovedKeys.Whole(number, to)
+            MovedKeys.AddPrefix(number, from),
+            MovedKeys.AddPrefix(number, to)
         );
         while (cursor.MoveNext())
         {
-            _touched.Note(cursor.Key[MovedKeys.NumberBytes..].ToArray());
+            _touched.Add(cursor.Key[MovedKeys.NumberBytes..].ToArray());
         }
     }
 
     private ReadOnlyMemory<byte>? Read(byte[] rest)
     {
-        var key = MovedKeys.Whole(_partition.Keys.Number, rest);
+        var key = MovedKeys.AddPrefix(_partition.Keys.Number, rest);
         while (true)
         {
             var length = _keyspace.Get(key, _value);

@@ -19,20 +19,20 @@ internal sealed class PartitionImport(
 ) : IPartitionImport
 {
     private readonly RecordBatch _batch = new();
-    private bool _isOver;
+    private bool _isFinished;
 
     /// <summary>Number of the partition in this store.</summary>
     public uint Number => number;
 
     public void Write(IReadOnlyList<MovedRecord> records)
     {
-        ObjectDisposedException.ThrowIf(_isOver, this);
+        ObjectDisposedException.ThrowIf(_isFinished, this);
         _batch.Clear();
         foreach (var record in records)
         {
             if (
-                !MovedKeys.IsOfPartition(record.Key.Span)
-                || (!record.End.IsEmpty && !MovedKeys.IsOfPartition(record.End.Span))
+                !MovedKeys.IsPartitionKey(record.Key.Span)
+                || (!record.End.IsEmpty && !MovedKeys.IsPartitionKey(record.End.Span))
             )
             {
                 throw new StorageException(
@@ -44,7 +44,7 @@ internal sealed class PartitionImport(
             Add(record);
         }
 
-        context.Demand(_batch, sync: false);
+        context.WriteOrThrow(_batch, sync: false);
     }
 
     public ulong Complete() => Complete(head: null).Progress.Last;
@@ -55,27 +55,27 @@ internal sealed class PartitionImport(
     /// </summary>
     public Partition Complete(LogHead? head)
     {
-        ObjectDisposedException.ThrowIf(_isOver, this);
+        ObjectDisposedException.ThrowIf(_isFinished, this);
         var partition = directory.Complete(id, number, offset, head);
-        _isOver = true;
+        _isFinished = true;
         return partition;
     }
 
     public void Discard()
     {
-        if (!_isOver)
+        if (!_isFinished)
         {
-            _isOver = true;
+            _isFinished = true;
             directory.Abandon(number);
         }
     }
 
     private void Add(in MovedRecord record)
     {
-        var key = MovedKeys.Whole(number, record.Key.Span);
+        var key = MovedKeys.AddPrefix(number, record.Key.Span);
         if (!record.End.IsEmpty)
         {
-            _batch.DeleteRange(key, MovedKeys.Whole(number, record.End.Span));
+            _batch.DeleteRange(key, MovedKeys.AddPrefix(number, record.End.Span));
         }
         else if (record.Value is { } value)
         {

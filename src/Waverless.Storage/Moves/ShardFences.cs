@@ -32,7 +32,7 @@ internal sealed class ShardFences(EngineContext context)
     }
 
     /// <summary>Returns whether a partition belongs to a fenced shard.</summary>
-    public bool Holds(PartitionId id) =>
+    public bool IsFenced(PartitionId id) =>
         _shards.Count > 0 && Shards.CanMove(id) && _shards.Contains(Shards.Of(id));
 
     /// <summary>Fences or unfences a shard. The change is written to disk first.</summary>
@@ -57,7 +57,7 @@ internal sealed class ShardFences(EngineContext context)
 
         var batch = new RecordBatch();
         NodeRecord.Put(batch, NodeRecord.Fences, bits);
-        context.Demand(batch, sync: true);
+        context.WriteOrThrow(batch, sync: true);
         _ = isFenced ? _shards.Add(shard) : _shards.Remove(shard);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class TouchedKeys(int countMax)
     }
 
     /// <summary>Adds the keys and deleted ranges of a batch that was written.</summary>
-    public void Note(RecordBatch batch)
+    public void Add(RecordBatch batch)
     {
         lock (_gate)
         {
@@ -37,11 +37,11 @@ internal sealed class TouchedKeys(int countMax)
             {
                 if (reader.Kind == RecordKind.DeleteRange)
                 {
-                    _ranges.Enqueue((Rest(reader.Key), Rest(reader.Value)));
+                    _ranges.Enqueue((StripPrefix(reader.Key), StripPrefix(reader.Value)));
                 }
                 else
                 {
-                    _keys.Add(Rest(reader.Key));
+                    _keys.Add(StripPrefix(reader.Key));
                 }
 
                 Volatile.Write(ref _hasOverflowed, _keys.Count + _ranges.Count > countMax);
@@ -50,7 +50,7 @@ internal sealed class TouchedKeys(int countMax)
     }
 
     /// <summary>Adds a key, given without the partition's number.</summary>
-    public void Note(byte[] key)
+    public void Add(byte[] key)
     {
         lock (_gate)
         {
@@ -86,5 +86,6 @@ internal sealed class TouchedKeys(int countMax)
     }
 
     /// <summary>Returns a key without the partition's number.</summary>
-    private static byte[] Rest(ReadOnlySpan<byte> key) => key[MovedKeys.NumberBytes..].ToArray();
+    private static byte[] StripPrefix(ReadOnlySpan<byte> key) =>
+        key[MovedKeys.NumberBytes..].ToArray();
 }

@@ -22,7 +22,7 @@ internal static class UnfinishedImports
     {
         var batch = new RecordBatch();
         WriteKey(batch.Put(KeyBytes, 0, out _), number);
-        context.Demand(batch, sync: false);
+        context.WriteOrThrow(batch, sync: false);
     }
 
     /// <summary>Adds the deletion of a partition's import marker to a batch.</summary>
@@ -58,7 +58,7 @@ internal static class UnfinishedImports
         {
             var last = Math.Max(context.Issued.Last, highest);
             (context.Issued with { Last = last }).Write(batch);
-            context.Demand(batch, sync: true);
+            context.WriteOrThrow(batch, sync: true);
         }
 
         return highest;

@@ -21,7 +21,7 @@ internal static partial class FolderSync
             return;
         }
 
-        NativeLibraryResolver.Ensure();
+        NativeLibraryResolver.EnsureRegistered();
         var descriptor = open(folder, ReadOnly);
         if (descriptor < 0)
         {

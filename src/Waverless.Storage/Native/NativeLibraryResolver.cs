@@ -15,7 +15,7 @@ internal static class NativeLibraryResolver
     /// <summary>
     /// Registers the resolver once per process. Must be called before the first native call.
     /// </summary>
-    public static void Ensure() => _ = Registered.Value;
+    public static void EnsureRegistered() => _ = Registered.Value;
 
     /// <summary>Returns the file names to try on a platform, in order of preference.</summary>
     public static IReadOnlyList<string> FileNames(bool windows, bool mac, bool musl)

@@ -59,7 +59,7 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     /// Disables the write-ahead log, except for writes that are synced to disk. Use this for a
     /// database that is discarded after a crash.
     /// </summary>
-    public void SkipLog() => RocksDbNative.rocksdb_writeoptions_disable_WAL(_write, 1);
+    public void DisableLog() => RocksDbNative.rocksdb_writeoptions_disable_WAL(_write, 1);
 
     /// <summary>Claim on the folder. Disposed when the database is closed.</summary>
     public FolderClaim? Claim { get; set; }
@@ -110,13 +110,13 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
 
     private static RocksDatabase Open(string folder, RocksTuning tuning, bool readOnly)
     {
-        NativeLibraryResolver.Ensure();
+        NativeLibraryResolver.EnsureRegistered();
         var options = RocksOptions.Create(tuning);
         try
         {
             nint error = 0;
             nint database;
-            fixed (byte* path = Terminated(folder))
+            fixed (byte* path = ToNullTerminated(folder))
             {
                 database = readOnly
                     ? RocksDbNative.rocksdb_open_for_read_only(options, path, 0, &error)
@@ -341,7 +341,7 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
                 return error;
             }
 
-            fixed (byte* path = Terminated(folder))
+            fixed (byte* path = ToNullTerminated(folder))
             {
                 RocksDbNative.rocksdb_checkpoint_create(checkpoint, path, 0, &error);
             }
@@ -413,7 +413,7 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
         string? text = null;
         Run(database =>
         {
-            fixed (byte* bytes = Terminated(name))
+            fixed (byte* bytes = ToNullTerminated(name))
             {
                 var value = RocksDbNative.rocksdb_property_value(database, bytes);
                 text = Marshal.PtrToStringUTF8(value);
@@ -475,7 +475,7 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
         return snapshot?.OptionsFor(skips) ?? (skips ? _readSkipping : _read);
     }
 
-    private static byte[] Terminated(string text) => Encoding.UTF8.GetBytes(text + '\0');
+    private static byte[] ToNullTerminated(string text) => Encoding.UTF8.GetBytes(text + '\0');
 
     private void Run(Func<nint, nint> call)
     {

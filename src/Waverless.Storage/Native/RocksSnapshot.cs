@@ -8,8 +8,8 @@ internal sealed class RocksSnapshot : IDisposable
 {
     private readonly RocksDatabase _database;
     private readonly nint _databaseHandle;
-    private readonly nint _skipping;
-    private nint _whole;
+    private readonly nint _skippingOptions;
+    private nint _fullOptions;
     private int _disposed;
 
     internal RocksSnapshot(RocksDatabase database, nint handle)
@@ -17,7 +17,7 @@ internal sealed class RocksSnapshot : IDisposable
         _database = database;
         _databaseHandle = handle;
         Handle = RocksDbNative.rocksdb_create_snapshot(handle);
-        _skipping = CreateOptions(skipsRangeDeletions: true);
+        _skippingOptions = CreateOptions(skipsRangeDeletions: true);
     }
 
     /// <summary>Handle of the native snapshot.</summary>
@@ -28,18 +28,18 @@ internal sealed class RocksSnapshot : IDisposable
     {
         if (skipsRangeDeletions)
         {
-            return _skipping;
+            return _skippingOptions;
         }
 
         // Created on first use, because few snapshots need these options.
-        var whole = Volatile.Read(ref _whole);
+        var whole = Volatile.Read(ref _fullOptions);
         if (whole != 0)
         {
             return whole;
         }
 
         var created = CreateOptions(skipsRangeDeletions: false);
-        whole = Interlocked.CompareExchange(ref _whole, created, 0);
+        whole = Interlocked.CompareExchange(ref _fullOptions, created, 0);
         if (whole == 0)
         {
             return created;
@@ -57,10 +57,10 @@ internal sealed class RocksSnapshot : IDisposable
             return;
         }
 
-        RocksDbNative.rocksdb_readoptions_destroy(_skipping);
-        if (_whole != 0)
+        RocksDbNative.rocksdb_readoptions_destroy(_skippingOptions);
+        if (_fullOptions != 0)
         {
-            RocksDbNative.rocksdb_readoptions_destroy(_whole);
+            RocksDbNative.rocksdb_readoptions_destroy(_fullOptions);
         }
 
         RocksDbNative.rocksdb_release_snapshot(_databaseHandle, Handle);

@@ -14,7 +14,7 @@ internal sealed unsafe class RocksTableFile : IDisposable
     /// <exception cref="RocksDbException">The file cannot be created.</exception>
     public RocksTableFile(string path)
     {
-        NativeLibraryResolver.Ensure();
+        NativeLibraryResolver.EnsureRegistered();
         Path = path;
         var environment = RocksDbNative.rocksdb_envoptions_create();
         var options = RocksOptions.CreateForTables();

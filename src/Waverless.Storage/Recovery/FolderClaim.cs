@@ -11,7 +11,7 @@ namespace Waverless.Storage.Recovery;
 /// </remarks>
 internal sealed class FolderClaim : IDisposable
 {
-    private static readonly ConcurrentDictionary<string, bool> OpenHere = new(
+    private static readonly ConcurrentDictionary<string, bool> ClaimedFolders = new(
         StringComparer.Ordinal
     );
 
@@ -23,10 +23,10 @@ internal sealed class FolderClaim : IDisposable
     /// Reserves a store's folder for one engine. Returns null if an engine in this or another process
     /// already has the store open.
     /// </summary>
-    public static FolderClaim? Take(string folder)
+    public static FolderClaim? TryAcquire(string folder)
     {
         folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
-        if (!OpenHere.TryAdd(folder, true))
+        if (!ClaimedFolders.TryAdd(folder, true))
         {
             return null;
         }
@@ -42,7 +42,7 @@ internal sealed class FolderClaim : IDisposable
     }
 
     /// <inheritdoc />
-    public void Dispose() => OpenHere.TryRemove(_folder, out _);
+    public void Dispose() => ClaimedFolders.TryRemove(_folder, out _);
 
     private static bool IsLocked(string file)
     {

@@ -20,7 +20,7 @@ internal static class LogCheck
     /// </exception>
     /// <exception cref="RocksDbException">The store cannot be opened.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static LogDamage? Find(string folder, LogExtent extent, bool listsLost)
+    public static LogDamage? FindDamage(string folder, LogExtent extent, bool listsLost)
     {
         if (extent.Last == 0)
         {
@@ -60,10 +60,15 @@ internal static class LogCheck
 }
 
 /// <summary>Describes damage to a store's write-ahead log.</summary>
-/// <param name="Place">Damaged file and description of the damage.</param>
+/// <param name="Description">Damaged file and description of the damage.</param>
 /// <param name="LostChanges">
 /// Number of record changes that are missing at the end of the log.
 /// </param>
 /// <param name="MissingLog">Number of a missing log file. 0 if no file is missing.</param>
 /// <param name="Scan">Content of the log.</param>
-internal sealed record LogDamage(string Place, ulong LostChanges, ulong MissingLog, LogScan Scan);
+internal sealed record LogDamage(
+    string Description,
+    ulong LostChanges,
+    ulong MissingLog,
+    LogScan Scan
+);

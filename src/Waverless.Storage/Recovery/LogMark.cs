@@ -20,7 +20,7 @@ internal sealed class LogMark : IDisposable
     private const int Words = 9 + LogsMax;
     private const int SavesPerListing = 50;
     private const ulong Magic = 0x314B_5241_4D4C_5657; // "WVLMARK1"
-    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan SaveDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
     private readonly string _folder;
@@ -39,14 +39,14 @@ internal sealed class LogMark : IDisposable
     private LogMark(string folder, FileStream file)
     {
         (_folder, _file) = (folder, file);
-        Found = Read(file.SafeFileHandle);
+        RecordedExtent = Read(file.SafeFileHandle);
         _timer = new Timer(static mark => ((LogMark)mark!).Save(), this, -1, -1);
     }
 
     /// <summary>
     /// The writes that the log must contain, as recorded by the last process that had the store open.
     /// </summary>
-    public LogExtent Found { get; }
+    public LogExtent RecordedExtent { get; }
 
     /// <summary>
     /// Opens or creates the marker file of a store. Returns null if the disk is too full to create
@@ -147,15 +147,15 @@ internal sealed class LogMark : IDisposable
     /// <param name="isSynced">Whether the log was synced to disk up to this change.</param>
     public void Advance(ulong last, bool isSynced)
     {
-        Raise(ref _written, last);
+        InterlockedMax(ref _written, last);
         if (isSynced)
         {
-            Raise(ref _synced, last);
+            InterlockedMax(ref _synced, last);
         }
 
         if (Volatile.Read(ref _isScheduled) == 0 && Interlocked.Exchange(ref _isScheduled, 1) == 0)
         {
-            _timer.Change(Delay, Timeout.InfiniteTimeSpan);
+            _timer.Change(SaveDelay, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -238,7 +238,7 @@ internal sealed class LogMark : IDisposable
             words[8 + i] = logs[i];
         }
 
-        words[^1] = Sum(words);
+        words[^1] = Checksum(words);
         RandomAccess.Write(file, MemoryMarshal.AsBytes(words), 0);
     }
 
@@ -247,7 +247,7 @@ internal sealed class LogMark : IDisposable
         Span<ulong> words = stackalloc ulong[Words];
         words.Clear();
         var length = RandomAccess.Read(file, MemoryMarshal.AsBytes(words), 0);
-        if (length != Words * sizeof(ulong) || words[0] != Magic || words[^1] != Sum(words))
+        if (length != Words * sizeof(ulong) || words[0] != Magic || words[^1] != Checksum(words))
         {
             return LogExtent.Unknown;
         }
@@ -263,7 +263,7 @@ internal sealed class LogMark : IDisposable
         );
     }
 
-    private static ulong Sum(ReadOnlySpan<ulong> words)
+    private static ulong Checksum(ReadOnlySpan<ulong> words)
     {
         var sum = 0ul;
         foreach (var word in words[..^1])
@@ -274,7 +274,7 @@ internal sealed class LogMark : IDisposable
         return sum;
     }
 
-    private static void Raise(ref ulong place, ulong value)
+    private static void InterlockedMax(ref ulong place, ulong value)
     {
         var known = Volatile.Read(ref place);
         while (known < value)

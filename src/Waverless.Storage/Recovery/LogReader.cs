@@ -56,7 +56,7 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
         {
             if (type is Full or First)
             {
-                Damage(_isInRecord);
+                MarkDamagedIf(_isInRecord);
                 _content.Clear();
                 _isInRecord = true;
             }
@@ -84,7 +84,7 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
     }
 
     /// <summary>Resets <see cref="DamagedAt"/> after the caller has processed it.</summary>
-    public void ForgetDamage() => DamagedAt = null;
+    public void ClearDamage() => DamagedAt = null;
 
     /// <inheritdoc />
     public void Dispose() => _file.Dispose();
@@ -108,10 +108,10 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
             {
                 // A block may end with up to 6 zero bytes. A file that ends with an incomplete
                 // header was cut off.
-                Damage(rest.Length > 0 && _blockLength < BlockBytes);
+                MarkDamagedIf(rest.Length > 0 && _blockLength < BlockBytes);
                 if (!ReadBlock())
                 {
-                    Damage(_isInRecord);
+                    MarkDamagedIf(_isInRecord);
                     type = 0;
                     bytes = default;
                     return false;
@@ -127,15 +127,15 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
             {
                 // The fragment's header is damaged, so its length cannot be used to find the next
                 // fragment. Skip to the next block, which always begins with a fragment.
-                Damage(true);
+                MarkDamagedIf(true);
                 _isInRecord = false;
                 _position = _blockLength;
                 continue;
             }
 
-            if (!IsWhole(rest, length))
+            if (!HasValidChecksum(rest, length))
             {
-                Damage(true);
+                MarkDamagedIf(true);
                 _isInRecord = false;
                 _position = end;
                 continue;
@@ -155,7 +155,7 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
         return _blockLength > 0;
     }
 
-    private void Damage(bool isDamaged)
+    private void MarkDamagedIf(bool isDamaged)
     {
         if (isDamaged)
         {
@@ -163,7 +163,7 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
         }
     }
 
-    private static bool IsWhole(ReadOnlySpan<byte> fragment, int length)
+    private static bool HasValidChecksum(ReadOnlySpan<byte> fragment, int length)
     {
         var crc = uint.MaxValue;
         var rest = fragment.Slice(HeaderBytes - 1, length + 1);

@@ -15,13 +15,13 @@ internal sealed class LogRepair(string folder)
 
     /// <summary>See <see cref="StoreRepair.InspectAsync"/>.</summary>
     public RepairReport? Inspect() =>
-        Guard(() => Find() is { } damage ? Report(damage, savedTo: null) : null);
+        Guard(() => FindDamage() is { } damage ? Report(damage, savedTo: null) : null);
 
     /// <summary>See <see cref="StoreRepair.RepairAsync"/>.</summary>
     public RepairReport? Run(DateTimeOffset now) =>
         Guard(() =>
         {
-            if (Find() is not { } damage)
+            if (FindDamage() is not { } damage)
             {
                 return null;
             }
@@ -31,7 +31,7 @@ internal sealed class LogRepair(string folder)
 
             // The LogMark file must be deleted in the last step. While the file exists, the damaged
             // store cannot be opened, and an interrupted repair can be run again.
-            Cut(damage);
+            Truncate(damage);
 
             // The repaired store needs a higher incarnation number, but the old number may be lost.
             // The numbers are Unix timestamps, so use the current time.
@@ -42,14 +42,14 @@ internal sealed class LogRepair(string folder)
         });
 
     /// <summary>See <see cref="StoreRepair.BeginAnewAsync"/>.</summary>
-    public void BeginAnew(DateTimeOffset now) =>
+    public void StartIncarnation(DateTimeOffset now) =>
         Guard(() =>
         {
-            if (Find() is { } damage)
+            if (FindDamage() is { } damage)
             {
                 throw new StorageException(
                     StorageError.Corrupted,
-                    $"storage: {damage.Place} in the store {_store}; repair the store first"
+                    $"storage: {damage.Description} in the store {_store}; repair the store first"
                 );
             }
 
@@ -59,11 +59,11 @@ internal sealed class LogRepair(string folder)
             return null;
         });
 
-    private LogDamage? Find()
+    private LogDamage? FindDamage()
     {
         var mark = Path.Combine(_store, LogMark.FileName);
         return File.Exists(mark)
-            ? LogCheck.Find(_store, LogMark.Read(mark), listsLost: true)
+            ? LogCheck.FindDamage(_store, LogMark.Read(mark), listsLost: true)
             : null;
     }
 
@@ -71,7 +71,7 @@ internal sealed class LogRepair(string folder)
     {
         using var keyspace = new RocksKeyspace(RocksDatabase.OpenReadOnly(_store), _store);
         var partitions = PartitionDirectory
-            .Names(keyspace)
+            .ReadEntries(keyspace)
             .Select(name => new RepairedPartition(
                 name.Id,
                 PartitionState.Load(keyspace, new PartitionKeys(name.Number)).LastRevision,
@@ -80,7 +80,7 @@ internal sealed class LogRepair(string folder)
             .OrderBy(partition => partition.Id.App, StringComparer.Ordinal)
             .ThenBy(partition => partition.Id.Number);
         return new RepairReport(
-            damage.Place,
+            damage.Description,
             damage.LostChanges,
             damage.Scan.LostCommits,
             [.. partitions],
@@ -109,7 +109,7 @@ internal sealed class LogRepair(string folder)
     /// <summary>
     /// Truncates the write-ahead log at the damaged position, so that a replay ends there.
     /// </summary>
-    private static void Cut(LogDamage damage)
+    private static void Truncate(LogDamage damage)
     {
         var scan = damage.Scan;
         var first = damage.MissingLog;
@@ -138,7 +138,7 @@ internal sealed class LogRepair(string folder)
         }
 
         using var claim =
-            FolderClaim.Take(_store)
+            FolderClaim.TryAcquire(_store)
             ?? throw new StorageException(
                 StorageError.FolderInUse,
                 $"storage: {_store} is in use; stop the node first"

@@ -82,7 +82,7 @@ internal sealed class LogScan
 
             if (reader.DamagedAt is { } damagedAt)
             {
-                scan.Note(file, damagedAt);
+                scan.RecordDamage(file, damagedAt);
             }
         }
 
@@ -98,15 +98,15 @@ internal sealed class LogScan
             // Damage before the first complete record counts as a gap, because there is no earlier
             // sequence number to compare with.
             HasGap |= Last == 0;
-            Note(file, damagedAt);
-            reader.ForgetDamage();
+            RecordDamage(file, damagedAt);
+            reader.ClearDamage();
         }
 
         HasGap |= Last != 0 && reader.Sequence > Last + 1;
         if (HasGap)
         {
-            Note(file, 0);
-            Lose(reader.Content);
+            RecordDamage(file, 0);
+            RecordLostBatch(reader.Content);
             return;
         }
 
@@ -116,7 +116,7 @@ internal sealed class LogScan
         Last = Math.Max(Last, last);
     }
 
-    private void Note(string file, long damagedAt)
+    private void RecordDamage(string file, long damagedAt)
     {
         if (DamagedFile is null)
         {
@@ -124,7 +124,7 @@ internal sealed class LogScan
         }
     }
 
-    private void Lose(ReadOnlySpan<byte> batch)
+    private void RecordLostBatch(ReadOnlySpan<byte> batch)
     {
         const int HeadBytes = 12;
         if (batch.Length == HeadBytes)

@@ -12,7 +12,7 @@ namespace Waverless.Storage.Recovery;
 internal readonly record struct ManifestFile(ulong Number, ulong Length)
 {
     /// <summary>File that contains the name of the current manifest.</summary>
-    private const string Current = "CURRENT";
+    private const string CurrentFileName = "CURRENT";
 
     private const string Prefix = "MANIFEST-";
 
@@ -28,7 +28,8 @@ internal readonly record struct ManifestFile(ulong Number, ulong Length)
     }
 
     /// <summary>Returns whether a folder contains a store.</summary>
-    public static bool ExistsIn(string folder) => File.Exists(Path.Combine(folder, Current));
+    public static bool ExistsIn(string folder) =>
+        File.Exists(Path.Combine(folder, CurrentFileName));
 
     /// <summary>
     /// Checks that the manifest of a store is complete. The store must not be open.
@@ -69,7 +70,7 @@ internal readonly record struct ManifestFile(ulong Number, ulong Length)
     }
 
     private static string NameOf(string folder) =>
-        File.ReadAllText(Path.Combine(folder, Current)).Trim();
+        File.ReadAllText(Path.Combine(folder, CurrentFileName)).Trim();
 
     private static ulong NumberOf(string name) =>
         name.StartsWith(Prefix, StringComparison.Ordinal)

@@ -16,7 +16,7 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
     public const int TextCharsMax = 16 << 10;
 
     // Do not escape non-ASCII characters and quotes, so that searches for "Zürich" or "can't" work.
-    private static readonly JsonWriterOptions AsWritten = new()
+    private static readonly JsonWriterOptions WriterOptions = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
@@ -40,11 +40,11 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
         }
 
         var line = new ArrayBufferWriter<byte>(256);
-        using (var json = new Utf8JsonWriter(line, AsWritten))
+        using (var json = new Utf8JsonWriter(line, WriterOptions))
         {
             json.WriteStartObject();
-            var (invocation, own) = function is null ? default : WordsOf(state);
-            json.WriteString("message", Cut(own ?? formatter(state, exception)));
+            var (invocation, own) = function is null ? default : ReadState(state);
+            json.WriteString("message", Truncate(own ?? formatter(state, exception)));
             json.WriteString("category", category);
             if (function is not null)
             {
@@ -69,7 +69,7 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
 
             if (exception is not null)
             {
-                json.WriteString("exception", Cut(exception.ToString()));
+                json.WriteString("exception", Truncate(exception.ToString()));
             }
 
             json.WriteEndObject();
@@ -81,7 +81,7 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
     /// <summary>
     /// Reads the invocation id and the function's own message from a log entry's state.
     /// </summary>
-    private static (ulong? Invocation, string? Message) WordsOf<TState>(TState state)
+    private static (ulong? Invocation, string? Message) ReadState<TState>(TState state)
     {
         (ulong? Invocation, string? Message) words = default;
         foreach (var (name, value) in state as IReadOnlyList<KeyValuePair<string, object?>> ?? [])
@@ -93,6 +93,6 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
         return words;
     }
 
-    private static ReadOnlySpan<char> Cut(string text) =>
+    private static ReadOnlySpan<char> Truncate(string text) =>
         text.AsSpan(0, Math.Min(text.Length, TextCharsMax));
 }

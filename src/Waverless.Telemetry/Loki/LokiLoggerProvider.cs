@@ -16,7 +16,7 @@ internal sealed class LokiLoggerProvider(
     TimeProvider time
 ) : ILoggerProvider
 {
-    private const string Functions = "Waverless.Functions.";
+    private const string FunctionPrefix = "Waverless.Functions.";
 
     // Limits the number of app labels, because Loki stores a separate stream for each label.
     private readonly MetricLabels _labels = new();
@@ -35,8 +35,8 @@ internal sealed class LokiLoggerProvider(
 
     public ILogger CreateLogger(string categoryName)
     {
-        var function = categoryName.StartsWith(Functions, StringComparison.Ordinal)
-            ? categoryName[Functions.Length..]
+        var function = categoryName.StartsWith(FunctionPrefix, StringComparison.Ordinal)
+            ? categoryName[FunctionPrefix.Length..]
             : null;
         return new LokiLogger(categoryName, function, this);
     }

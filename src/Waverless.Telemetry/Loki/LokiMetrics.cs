@@ -19,7 +19,7 @@ internal sealed class LokiMetrics
     public void Dropped() => Count("dropped", 1);
 
     /// <summary>Counts lines that Loki rejected or that could not be sent in time.</summary>
-    public void Refused(int lines) => Count("refused", lines);
+    public void Failed(int lines) => Count("refused", lines);
 
     private void Count(string outcome, int lines) =>
         _lines.Add(lines, new KeyValuePair<string, object?>("outcome", outcome));

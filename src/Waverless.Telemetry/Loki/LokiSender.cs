@@ -12,14 +12,14 @@ internal sealed class LokiSender : IDisposable
     /// <summary>
     /// Maximum number of attempts to send a batch. They take about a minute in total.
     /// </summary>
-    public const int TriesMax = 8;
+    public const int AttemptsMax = 8;
 
-    private const int AnswerBytesMax = 64 << 10;
+    private const int ResponseBytesMax = 64 << 10;
     private const int ReasonCharsMax = 200;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(0.5);
-    private static readonly TimeSpan Company = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FarewellMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan BatchDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(3);
 
     private readonly LokiQueue _queue;
     private readonly LokiBody _body;
@@ -49,7 +49,7 @@ internal sealed class LokiSender : IDisposable
         (_target, _queue, _body, _metrics) = (target, queue, body, metrics);
         (_time, _logger) = (time, logger);
         _client.Timeout = TimeSpan.FromSeconds(10);
-        _client.MaxResponseContentBufferSize = AnswerBytesMax;
+        _client.MaxResponseContentBufferSize = ResponseBytesMax;
         using (ExecutionContext.SuppressFlow())
         {
             _running = Task.Run(RunAsync);
@@ -71,12 +71,12 @@ internal sealed class LokiSender : IDisposable
 
         _queue.Close();
         _closing.Cancel();
-        _running.Wait(FarewellMax);
+        _running.Wait(ShutdownTimeout);
 
         // Cancel the current request and skip the remaining lines.
         _ending.Cancel();
         _client.Dispose();
-        if (_running.Wait(FarewellMax))
+        if (_running.Wait(ShutdownTimeout))
         {
             _closing.Dispose();
             _ending.Dispose();
@@ -88,7 +88,7 @@ internal sealed class LokiSender : IDisposable
         while (await _queue.WaitAsync())
         {
             // Wait briefly, so that one request contains many lines.
-            await PauseAsync(Company, _closing.Token);
+            await DelayAsync(BatchDelay, _closing.Token);
             var batch = _queue.Take();
             if (await SendAsync(_body.Write(batch)))
             {
@@ -97,8 +97,8 @@ internal sealed class LokiSender : IDisposable
             }
             else
             {
-                _metrics.Refused(batch.Count);
-                TellOnce();
+                _metrics.Failed(batch.Count);
+                LogFailureOnce();
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class LokiSender : IDisposable
     /// Reports a failed Loki request through the other logging providers, unless a failure was
     /// already reported since the last successful request.
     /// </summary>
-    private void TellOnce()
+    private void LogFailureOnce()
     {
         if (!_isFailing && !_closing.IsCancellationRequested)
         {
@@ -118,7 +118,7 @@ internal sealed class LokiSender : IDisposable
 
     private async Task<bool> SendAsync(ReadOnlyMemory<byte> body)
     {
-        var pause = FirstPause;
+        var pause = InitialRetryDelay;
         for (var attempt = 1; !_ending.IsCancellationRequested; attempt++)
         {
             if (await TrySendAsync(body) is { } isTaken)
@@ -126,12 +126,12 @@ internal sealed class LokiSender : IDisposable
                 return isTaken;
             }
 
-            if (attempt == TriesMax || _closing.IsCancellationRequested)
+            if (attempt == AttemptsMax || _closing.IsCancellationRequested)
             {
                 break;
             }
 
-            await PauseAsync(pause, _closing.Token);
+            await DelayAsync(pause, _closing.Token);
             pause *= 2;
         }
 
@@ -143,7 +143,7 @@ internal sealed class LokiSender : IDisposable
     /// </summary>
     private async Task<bool?> TrySendAsync(ReadOnlyMemory<byte> body)
     {
-        using var request = _target.Push(body);
+        using var request = _target.CreateRequest(body);
         try
         {
             using var answer = await _client.SendAsync(request, _ending.Token);
@@ -169,7 +169,7 @@ internal sealed class LokiSender : IDisposable
         }
     }
 
-    private async Task PauseAsync(TimeSpan pause, CancellationToken ct)
+    private async Task DelayAsync(TimeSpan pause, CancellationToken ct)
     {
         try
         {

@@ -41,7 +41,7 @@ internal sealed class LokiTarget
     public Uri Address { get; }
 
     /// <summary>Creates a request that sends a body to the push API.</summary>
-    public HttpRequestMessage Push(ReadOnlyMemory<byte> body)
+    public HttpRequestMessage CreateRequest(ReadOnlyMemory<byte> body)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, Address)
         {

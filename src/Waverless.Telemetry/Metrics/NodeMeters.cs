@@ -20,20 +20,23 @@ internal static class NodeMeters
     /// metrics need few series. A low limit saves memory, because OpenTelemetry allocates all series
     /// in advance.
     /// </summary>
-    private const int NodeSeries = 100;
+    private const int NodeSeriesMax = 100;
 
-    private const string All = "Waverless.*";
+    private const string MeterPattern = "Waverless.*";
 
     /// <summary>
     /// Creates a builder for a meter provider. The caller adds an exporter or a reader.
     /// </summary>
-    public static MeterProviderBuilder Read(IServiceProvider services, TelemetryOptions options)
+    public static MeterProviderBuilder CreateBuilder(
+        IServiceProvider services,
+        TelemetryOptions options
+    )
     {
         var host = services.GetRequiredService<IMeterFactory>();
         return Sdk.CreateMeterProviderBuilder()
             .ConfigureResource(resource => NodeResource.Describe(resource, services))
             .SetExemplarFilter(ExemplarFilterType.TraceBased)
-            .AddMeter([All, .. options.Meters])
+            .AddMeter([MeterPattern, .. options.Meters])
             .AddView(instrument => ViewOf(instrument, host));
     }
 
@@ -41,23 +44,23 @@ internal static class NodeMeters
     {
         var scope = instrument.Meter.Scope;
         return scope is not null && !ReferenceEquals(scope, host) ? MetricStreamConfiguration.Drop
-            : IsOfFunctions(instrument)
+            : IsPerFunction(instrument)
                 ? new MetricStreamConfiguration { CardinalityLimit = SeriesMax }
-            : IsOfNode(instrument.Meter)
-                ? new MetricStreamConfiguration { CardinalityLimit = NodeSeries }
+            : IsNodeWide(instrument.Meter)
+                ? new MetricStreamConfiguration { CardinalityLimit = NodeSeriesMax }
             : null;
     }
 
     /// <summary>
     /// Returns whether an instrument has a series for each function, trigger and outcome.
     /// </summary>
-    private static bool IsOfFunctions(Instrument instrument) =>
+    private static bool IsPerFunction(Instrument instrument) =>
         instrument.Name is WaverlessTelemetry.InvocationDuration or WaverlessTelemetry.Invocations;
 
     /// <summary>
     /// Returns whether a meter has only node-wide metrics, without the labels <c>app</c> and
     /// <c>function</c>.
     /// </summary>
-    private static bool IsOfNode(Meter meter) =>
+    private static bool IsNodeWide(Meter meter) =>
         meter.Name is WaverlessTelemetry.StorageMeterName or WaverlessTelemetry.TransportMeterName;
 }

@@ -36,7 +36,7 @@ internal sealed class OtlpExport(IServiceProvider services, TelemetryOptions opt
         if (Exports("METRICS", typeof(MeterProvider)))
         {
             yield return NodeMeters
-                .Read(services, options)
+                .CreateBuilder(services, options)
                 .ConfigureServices(UseSettings)
                 .AddOtlpExporter(exporter => _settings.Apply(exporter, "METRICS"))
                 .Build();

@@ -73,7 +73,7 @@ internal sealed class OtlpSettings
             {
                 "grpc" => OtlpExportProtocol.Grpc,
                 "http/protobuf" => OtlpExportProtocol.HttpProtobuf,
-                _ => throw Unreadable(named, "'grpc' or 'http/protobuf'"),
+                _ => throw InvalidSetting(named, "'grpc' or 'http/protobuf'"),
             };
         }
 
@@ -83,7 +83,10 @@ internal sealed class OtlpSettings
         {
             exporter.Endpoint = Uri.TryCreate(endpoint, UriKind.Absolute, out var uri)
                 ? uri
-                : throw Unreadable(address, "an address such as 'http://collector:4318/v1/traces'");
+                : throw InvalidSetting(
+                    address,
+                    "an address such as 'http://collector:4318/v1/traces'"
+                );
         }
 
         if (Find(signal, "HEADERS") is (_, { } headers))
@@ -100,7 +103,7 @@ internal sealed class OtlpSettings
                 out var milliseconds
             )
                 ? milliseconds
-                : throw Unreadable(limit, "milliseconds");
+                : throw InvalidSetting(limit, "milliseconds");
         }
     }
 
@@ -110,7 +113,7 @@ internal sealed class OtlpSettings
         return (name, Has(name) ? Values[name]!.Trim() : null);
     }
 
-    private static FormatException Unreadable(
+    private static FormatException InvalidSetting(
         (string Name, string? Value) found,
         string expected
     ) => new($"{found.Name} is '{found.Value}'; expected {expected}.");

@@ -28,7 +28,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
         {
             lock (_lock)
             {
-                return _waiting.Any(timer => timer.IsOfFunction);
+                return _waiting.Any(timer => timer.IsFunctionTimer);
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
         var isOfApplication = false;
         while (TakeDue() is { } timer)
         {
-            if (timer.IsOfNode)
+            if (timer.IsNodeTimer)
             {
                 timer.Fire();
             }
@@ -116,7 +116,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
                 isOfApplication = true;
 
                 // Application callbacks run on another thread, because they may block.
-                RunSoon(timer.Fire);
+                QueueWork(timer.Fire);
             }
         }
 
@@ -144,7 +144,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
         foreach (var timer in timers)
         {
             var left = Math.Max(0, timer.DueTicks - _now);
-            timer.RunFreely(TimeSpan.FromTicks(left));
+            timer.UseSystemTimer(TimeSpan.FromTicks(left));
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
             }
 
             timer.DueTicks = _now + dueTime.Ticks;
-            if (timer.IsOfNode && period > TimeSpan.Zero)
+            if (timer.IsNodeTimer && period > TimeSpan.Zero)
             {
                 _ticking.Add(timer);
                 return true;
@@ -180,7 +180,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
 
         if (isDue)
         {
-            RunSoon(() => FireDue());
+            QueueWork(() => FireDue());
         }
 
         return true;
@@ -198,7 +198,7 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
     /// <summary>
     /// Runs work on the thread pool. The node counts as busy until the work has ended.
     /// </summary>
-    private void RunSoon(Action work)
+    private void QueueWork(Action work)
     {
         activity.Enter();
         ThreadPool.UnsafeQueueUserWorkItem(

@@ -10,16 +10,16 @@ internal sealed class TestTimer : ITimer
     private readonly object? _state;
     private readonly long _number;
     private readonly ExecutionContext? _context = ExecutionContext.Capture();
-    private ITimer? _free;
+    private ITimer? _systemTimer;
     private volatile bool _isDisposed;
 
     public TestTimer(TestClock clock, TimerCallback callback, object? state, long number)
     {
         (_clock, _callback, _state, _number) = (clock, callback, state, number);
         var assembly = callback.Method.DeclaringType?.Assembly.GetName().Name ?? "";
-        IsOfNode =
+        IsNodeTimer =
             assembly == "Waverless" || assembly.StartsWith("Waverless.", StringComparison.Ordinal);
-        IsOfFunction = !IsOfNode && NodeRecorder.IsInFunction;
+        IsFunctionTimer = !IsNodeTimer && NodeRecorder.IsInFunction;
     }
 
     /// <summary>Orders timers by due time, and those with the same time by their creation.</summary>
@@ -30,10 +30,10 @@ internal sealed class TestTimer : ITimer
         );
 
     /// <summary>Whether the timer belongs to the node itself and not to the application.</summary>
-    public bool IsOfNode { get; }
+    public bool IsNodeTimer { get; }
 
     /// <summary>Whether a function created the timer, for example to wait for a delay.</summary>
-    public bool IsOfFunction { get; }
+    public bool IsFunctionTimer { get; }
 
     /// <summary>
     /// Next due time in ticks. Changed only while the timer is not in a sorted set.
@@ -55,17 +55,17 @@ internal sealed class TestTimer : ITimer
         if (!_clock.TrySet(this, dueTime, period))
         {
             Period = period;
-            RunFreely(dueTime);
+            UseSystemTimer(dueTime);
         }
 
         return true;
     }
 
     /// <summary>Switches to a system timer, which runs in real time.</summary>
-    public void RunFreely(TimeSpan dueTime)
+    public void UseSystemTimer(TimeSpan dueTime)
     {
         var timer = new Timer(static self => ((TestTimer)self!).Fire(), this, -1, -1);
-        Interlocked.Exchange(ref _free, timer)?.Dispose();
+        Interlocked.Exchange(ref _systemTimer, timer)?.Dispose();
         if (_isDisposed)
         {
             timer.Dispose();
@@ -103,7 +103,7 @@ internal sealed class TestTimer : ITimer
     {
         _isDisposed = true;
         _clock.Remove(this);
-        Volatile.Read(ref _free)?.Dispose();
+        Volatile.Read(ref _systemTimer)?.Dispose();
     }
 
     public ValueTask DisposeAsync()

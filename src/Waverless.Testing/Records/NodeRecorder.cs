@@ -130,7 +130,7 @@ internal sealed class NodeRecorder : IInvocationObserver
     )
     {
         var record = window.Pending[index].Record;
-        var payload = record.Kind.IsOfKey() ? record.Key : RequestInput.PayloadOf(record);
+        var payload = record.Kind.IsKeyChange() ? record.Key : RequestInput.PayloadOf(record);
         var hasFailed = result.IsCompleted && !window.Succeeded(index);
         var failure = window.FailureAt(index) ?? "An earlier event with the same key failed.";
         return Describe(call, result, now) with

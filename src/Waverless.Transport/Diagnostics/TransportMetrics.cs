@@ -10,11 +10,14 @@ namespace Waverless.Transport.Diagnostics;
 /// </summary>
 internal sealed class TransportMetrics
 {
-    private static readonly KeyValuePair<string, object?> ToOthers = new("direction", "sent");
-    private static readonly KeyValuePair<string, object?> FromOthers = new("direction", "received");
+    private static readonly KeyValuePair<string, object?> SentTag = new("direction", "sent");
+    private static readonly KeyValuePair<string, object?> ReceivedTag = new(
+        "direction",
+        "received"
+    );
 
     private readonly Histogram<double>? _duration;
-    private readonly Counter<long>? _refusals;
+    private readonly Counter<long>? _rejections;
     private readonly Counter<long>? _connections;
 
     /// <summary>Creates the meter and its instruments.</summary>
@@ -52,7 +55,7 @@ internal sealed class TransportMetrics
                 ],
             }
         );
-        _refusals = Meter.CreateCounter<long>(
+        _rejections = Meter.CreateCounter<long>(
             "waverless.transport.refusals",
             "{message}",
             "Rejected messages and connections, by direction and error code."
@@ -69,35 +72,35 @@ internal sealed class TransportMetrics
     /// <summary>
     /// Whether request durations are measured, which requires an attached listener.
     /// </summary>
-    public bool TimesRequests => _duration is { Enabled: true };
+    public bool IsTimingEnabled => _duration is { Enabled: true };
 
     public void Observe(InFlight sent, InFlight received, Traffic traffic)
     {
         Meter?.CreateObservableGauge<int>(
             "waverless.transport.request.active",
-            () => [new(sent.Count, ToOthers), new(received.Count, FromOthers)],
+            () => [new(sent.Count, SentTag), new(received.Count, ReceivedTag)],
             "{request}",
             "Requests awaiting a reply, by direction."
         );
         Meter?.CreateObservableCounter<long>(
             "waverless.transport.bytes",
-            () => [new(traffic.SentBytes, ToOthers), new(traffic.ReceivedBytes, FromOthers)],
+            () => [new(traffic.SentBytes, SentTag), new(traffic.ReceivedBytes, ReceivedTag)],
             "By",
             "Bytes of messages and streams between nodes, by direction."
         );
     }
 
-    public void Answered(TransportErrorCode code, TimeSpan after) =>
+    public void RequestCompleted(TransportErrorCode code, TimeSpan after) =>
         _duration?.Record(
             after.TotalSeconds,
             new KeyValuePair<string, object?>("outcome", Name(code))
         );
 
-    public void RefusedToSend(TransportErrorCode code) =>
-        _refusals?.Add(1, ToOthers, new("code", Name(code)));
+    public void SendRejected(TransportErrorCode code) =>
+        _rejections?.Add(1, SentTag, new("code", Name(code)));
 
-    public void RefusedToTake(TransportErrorCode code) =>
-        _refusals?.Add(1, FromOthers, new("code", Name(code)));
+    public void ReceiveRejected(TransportErrorCode code) =>
+        _rejections?.Add(1, ReceivedTag, new("code", Name(code)));
 
     public void Connected(bool isAgain) =>
         _connections?.Add(
@@ -105,7 +108,7 @@ internal sealed class TransportMetrics
             new KeyValuePair<string, object?>("outcome", isAgain ? "reconnected" : "connected")
         );
 
-    public void NotConnected(TransportErrorCode code) =>
+    public void ConnectFailed(TransportErrorCode code) =>
         _connections?.Add(1, new KeyValuePair<string, object?>("outcome", Name(code)));
 
     private static string Name(TransportErrorCode code) =>

@@ -6,14 +6,14 @@ namespace Waverless.Transport.Identity;
 /// <summary>Checks whether a certificate belongs to a node of this cluster.</summary>
 internal static class CertificateCheck
 {
-    private const string ServerUse = "1.3.6.1.5.5.7.3.1";
-    private const string ClientUse = "1.3.6.1.5.5.7.3.2";
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthOid = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>
     /// Returns the node that a certificate names. Null if the certificate is not trusted;
     /// <paramref name="why"/> then contains the reason.
     /// </summary>
-    public static NodeUri? Accept(
+    public static NodeUri? Validate(
         X509Certificate? certificate,
         NodeIdentity identity,
         bool isServer,
@@ -45,11 +45,11 @@ internal static class CertificateCheck
             return null;
         }
 
-        why = Chain(full, identity, isServer, now);
+        why = ValidateChain(full, identity, isServer, now);
         return why.Length == 0 ? name : null;
     }
 
-    private static string Chain(
+    private static string ValidateChain(
         X509Certificate2 certificate,
         NodeIdentity identity,
         bool isServer,
@@ -62,7 +62,7 @@ internal static class CertificateCheck
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.VerificationTime = now.LocalDateTime;
-        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(isServer ? ServerUse : ClientUse));
+        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(isServer ? ServerAuthOid : ClientAuthOid));
         if (chain.Build(certificate))
         {
             return string.Empty;

@@ -65,7 +65,7 @@ public sealed class ClusterAuthority : IDisposable
         );
         var now = time.GetUtcNow();
         using var made = request.CreateSelfSigned(now - OwnBackdating, now.AddYears(10));
-        return new ClusterAuthority(Reloaded(made), time);
+        return new ClusterAuthority(Reload(made), time);
     }
 
     /// <summary>Loads an authority from the text that <see cref="ExportPem"/> returned.</summary>
@@ -77,7 +77,7 @@ public sealed class ClusterAuthority : IDisposable
     public static ClusterAuthority FromPem(string pem, TimeProvider? time = null)
     {
         using var loaded = X509Certificate2.CreateFromPem(pem, pem);
-        return new ClusterAuthority(Reloaded(loaded), time ?? TimeProvider.System);
+        return new ClusterAuthority(Reload(loaded), time ?? TimeProvider.System);
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ public sealed class ClusterAuthority : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var signed = Sign(cluster, node, new PublicKey(key), validity);
         using var pair = signed.CopyWithPrivateKey(key);
-        return new NodeIdentity(Reloaded(pair), Certificate);
+        return new NodeIdentity(Reload(pair), Certificate);
     }
 
     /// <summary>Issues a certificate for an existing public key of a node.</summary>
@@ -149,7 +149,7 @@ public sealed class ClusterAuthority : IDisposable
     /// <summary>
     /// Reloads a certificate so that its key has a form that TLS accepts on every platform.
     /// </summary>
-    private static X509Certificate2 Reloaded(X509Certificate2 made) =>
+    private static X509Certificate2 Reload(X509Certificate2 made) =>
         X509CertificateLoader.LoadPkcs12(
             made.Export(X509ContentType.Pkcs12),
             password: null,

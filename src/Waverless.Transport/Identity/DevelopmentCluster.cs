@@ -11,8 +11,8 @@ public static class DevelopmentCluster
 {
     private const string AuthorityFile = "authority.pem";
     private const string LockFile = "authority.lock";
-    private static readonly TimeSpan LockPatience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LockRetry = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LockRetryDelay = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
     /// Opens the authority in a folder, or creates it. Several processes can call this at the same
@@ -118,9 +118,9 @@ public static class DevelopmentCluster
                     FileShare.None
                 );
             }
-            catch (IOException) when (time.GetElapsedTime(began) < LockPatience)
+            catch (IOException) when (time.GetElapsedTime(began) < LockTimeout)
             {
-                await Task.Delay(LockRetry, time, ct);
+                await Task.Delay(LockRetryDelay, time, ct);
             }
         }
     }

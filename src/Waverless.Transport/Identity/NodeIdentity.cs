@@ -24,7 +24,10 @@ public sealed class NodeIdentity : INodeIdentitySource
         ArgumentNullException.ThrowIfNull(authority);
         var name =
             CertificateNames.NodeOf(certificate)
-            ?? throw new ArgumentException("The certificate has no node name.", nameof(certificate));
+            ?? throw new ArgumentException(
+                "The certificate has no node name.",
+                nameof(certificate)
+            );
         if (!certificate.HasPrivateKey)
         {
             throw new ArgumentException("The certificate has no private key.", nameof(certificate));

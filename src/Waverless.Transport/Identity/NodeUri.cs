@@ -10,20 +10,20 @@ namespace Waverless.Transport.Identity;
 internal readonly record struct NodeUri(string Cluster, NodeId Node)
 {
     private const string Scheme = "waverless://";
-    private const string Middle = "/node/";
+    private const string NodeSegment = "/node/";
 
-    public override string ToString() => $"{Scheme}{Cluster}{Middle}{Node}";
+    public override string ToString() => $"{Scheme}{Cluster}{NodeSegment}{Node}";
 
     public Uri ToUri() => new(ToString());
 
     public static NodeUri? TryParse(string text)
     {
-        var middle = text.IndexOf(Middle, StringComparison.Ordinal);
+        var middle = text.IndexOf(NodeSegment, StringComparison.Ordinal);
         return
             text.StartsWith(Scheme, StringComparison.Ordinal)
             && middle > Scheme.Length
             && uint.TryParse(
-                text.AsSpan(middle + Middle.Length),
+                text.AsSpan(middle + NodeSegment.Length),
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
                 out var node

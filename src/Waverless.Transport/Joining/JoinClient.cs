@@ -68,7 +68,7 @@ public static class JoinClient
             {
                 Token = token.Id,
                 SigningRequest = ByteString.CopyFrom(signing),
-                Proof = ByteString.CopyFrom(JoinMessages.Proof(token.Key, server, signing)),
+                Proof = ByteString.CopyFrom(JoinMessages.ComputeProof(token.Key, server, signing)),
             };
             await JoinMessages.WriteAsync(tls, sent, ct);
             var answer = await JoinMessages.ReadAsync(tls, JoinAnswer.Parser, ct);
@@ -140,7 +140,7 @@ public static class JoinClient
         );
         using var peer = X509CertificateLoader.LoadCertificate(server);
         var now = time.GetUtcNow();
-        var isTrusted = CertificateCheck.Accept(peer, identity, isServer: true, now, out var why);
+        var isTrusted = CertificateCheck.Validate(peer, identity, isServer: true, now, out var why);
         if (isTrusted is null)
         {
             throw new JoinException(

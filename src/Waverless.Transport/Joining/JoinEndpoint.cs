@@ -26,7 +26,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
     /// </summary>
     public const int JoinsMax = 16;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _joins = new(JoinsMax);
@@ -129,7 +129,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
     private async Task ServeAsync(TcpClient client)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        patience.CancelAfter(Patience);
+        patience.CancelAfter(RequestTimeout);
         try
         {
             using (client)
@@ -144,7 +144,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
                 };
                 await tls.AuthenticateAsServerAsync(options, patience.Token);
                 var request = await JoinMessages.ReadAsync(tls, JoinRequest.Parser, patience.Token);
-                var answer = await AnswerAsync(request, identity, patience.Token);
+                var answer = await HandleRequestAsync(request, identity, patience.Token);
                 await JoinMessages.WriteAsync(tls, answer, patience.Token);
                 await tls.ShutdownAsync();
             }
@@ -171,7 +171,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
     /// <exception cref="JoinException">
     /// The client has no valid token and must get no response.
     /// </exception>
-    private async Task<JoinAnswer> AnswerAsync(
+    private async Task<JoinAnswer> HandleRequestAsync(
         JoinRequest request,
         NodeIdentity identity,
         CancellationToken ct
@@ -179,7 +179,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
     {
         var signing = request.SigningRequest.ToByteArray();
         var token = await _tokens.FindAsync(request.Token, ct);
-        var expected = JoinMessages.Proof(
+        var expected = JoinMessages.ComputeProof(
             token?.Key.ToArray() ?? RandomNumberGenerator.GetBytes(SHA256.HashSizeInBytes),
             identity.Certificate.RawData,
             signing
@@ -194,7 +194,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
 
         if (token.ExpiresAt <= _time.GetUtcNow())
         {
-            return Refuse(token, JoinRefusal.Expired);
+            return Reject(token, JoinRefusal.Expired);
         }
 
         var key = CertificateRequest
@@ -203,7 +203,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
         var user = Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()));
         if (!await _tokens.TryTakeAsync(token.Id, user, ct))
         {
-            return Refuse(token, JoinRefusal.Used);
+            return Reject(token, JoinRefusal.Used);
         }
 
         using var certificate = _authority.Sign(identity.Cluster, token.Node, key);
@@ -217,7 +217,7 @@ public sealed class JoinEndpoint : IAsyncDisposable
         return answer;
     }
 
-    private JoinAnswer Refuse(JoinTokenRecord token, JoinRefusal why)
+    private JoinAnswer Reject(JoinTokenRecord token, JoinRefusal why)
     {
         Log.JoinRefused(_logger, $"the token {token.Id} for node {token.Node} is {why}");
         return new JoinAnswer { Refusal = why };

@@ -60,7 +60,7 @@ internal static class JoinMessages
     /// Computes the proof that the sender has a join token. The proof is valid only for the given
     /// server certificate and signing request.
     /// </summary>
-    public static byte[] Proof(byte[] key, byte[] serverCertificate, byte[] signingRequest)
+    public static byte[] ComputeProof(byte[] key, byte[] serverCertificate, byte[] signingRequest)
     {
         byte[] shown = [.. SHA256.HashData(serverCertificate), .. SHA256.HashData(signingRequest)];
         return HMACSHA256.HashData(key, shown);

@@ -12,7 +12,7 @@ namespace Waverless.Transport.Joining;
 /// </summary>
 public sealed class JoinToken
 {
-    private const string Mark = "wvl1";
+    private const string Prefix = "wvl1";
     private const int IdBytes = 12;
     private const int SecretBytes = 32;
     private const int TextCharsMax = 256;
@@ -41,7 +41,7 @@ public sealed class JoinToken
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Mark}.{Id}.{Node}.{Base64Url.EncodeToString(_secret)}.{Base64Url.EncodeToString(_authority)}"
+            $"{Prefix}.{Id}.{Node}.{Base64Url.EncodeToString(_secret)}.{Base64Url.EncodeToString(_authority)}"
         );
 
     /// <summary>Parses a token. Returns null if the text is not a valid token.</summary>
@@ -51,7 +51,7 @@ public sealed class JoinToken
         var parts = text is { Length: <= TextCharsMax } ? text.Trim().Split('.') : [];
         return
             parts.Length == 5
-            && parts[0] == Mark
+            && parts[0] == Prefix
             && parts[1].Length > 0
             && uint.TryParse(
                 parts[2],

@@ -38,7 +38,9 @@ internal static class FrameReader
                 channel.Traffic?.Received(read);
                 sink.OnReceived();
                 end += read;
-                while (TryCut(buffer.AsMemory(start, end - start), bodyBytesMax, out var frame))
+                while (
+                    TryReadFrame(buffer.AsMemory(start, end - start), bodyBytesMax, out var frame)
+                )
                 {
                     start += FramePrefix.Length + frame.Header.Length + frame.Body.Length;
                     var taken = sink.OnFrameAsync(frame);
@@ -48,7 +50,7 @@ internal static class FrameReader
                     }
                 }
 
-                var paused = sink.OnPauseAsync();
+                var paused = sink.OnIdleAsync();
                 if (!paused.IsCompletedSuccessfully)
                 {
                     await paused;
@@ -65,7 +67,7 @@ internal static class FrameReader
 
     /// <summary>Reads the first frame in a buffer. Returns false if it is incomplete.</summary>
     /// <exception cref="WireException">The data is not a valid frame.</exception>
-    internal static bool TryCut(ReadOnlyMemory<byte> from, int bodyBytesMax, out Frame frame)
+    internal static bool TryReadFrame(ReadOnlyMemory<byte> from, int bodyBytesMax, out Frame frame)
     {
         frame = default;
         if (from.Length < FramePrefix.Length)
@@ -73,7 +75,7 @@ internal static class FrameReader
             return false;
         }
 
-        var prefix = Prefix(from.Span, bodyBytesMax);
+        var prefix = ReadPrefix(from.Span, bodyBytesMax);
         if (from.Length < prefix.FrameLength)
         {
             return false;
@@ -99,7 +101,7 @@ internal static class FrameReader
         var needed =
             kept < FramePrefix.Length
                 ? BufferBytes
-                : Prefix(buffer.AsSpan(start), bodyBytesMax).FrameLength;
+                : ReadPrefix(buffer.AsSpan(start), bodyBytesMax).FrameLength;
         if (needed <= buffer.Length && (needed > BufferBytes || buffer.Length <= 2 * BufferBytes))
         {
             // Move the remaining data to the start of the buffer only if there is too little room at
@@ -119,7 +121,7 @@ internal static class FrameReader
         return (larger, 0, kept);
     }
 
-    private static FramePrefix Prefix(ReadOnlySpan<byte> from, int bodyBytesMax) =>
+    private static FramePrefix ReadPrefix(ReadOnlySpan<byte> from, int bodyBytesMax) =>
         FramePrefix.TryRead(from, bodyBytesMax, out var prefix)
             ? prefix
             : throw new WireException(

@@ -17,5 +17,5 @@ internal interface IFrameSink
     /// <summary>
     /// Called when all received frames have been processed, for example to send collected replies.
     /// </summary>
-    ValueTask OnPauseAsync();
+    ValueTask OnIdleAsync();
 }

@@ -153,7 +153,7 @@ internal sealed class LaneWriter(WireChannel channel, Action<Exception> failed)
                         written += block.Length;
                     }
 
-                    Done(blocks, written);
+                    CompleteWrite(blocks, written);
                 }
 
                 if (_isClosed)
@@ -189,7 +189,7 @@ internal sealed class LaneWriter(WireChannel channel, Action<Exception> failed)
         }
     }
 
-    private void Done(List<LaneBlock> blocks, long written)
+    private void CompleteWrite(List<LaneBlock> blocks, long written)
     {
         lock (_gate)
         {

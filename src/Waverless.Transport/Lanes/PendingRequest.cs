@@ -33,7 +33,7 @@ internal sealed class PendingRequest(RequestLane lane) : IValueTaskSource<Transp
     /// <summary>
     /// Timestamp at which the request was sent. 0 if its duration is not measured.
     /// </summary>
-    public long Began { get; set; }
+    public long StartedAt { get; set; }
 
     public ValueTask<TransportReply> Reply => new(this, _core.Version);
 
@@ -41,7 +41,7 @@ internal sealed class PendingRequest(RequestLane lane) : IValueTaskSource<Transp
     /// Cancels the request if the token is cancelled. Must be called after the request was added to
     /// the pending requests and before it is awaited.
     /// </summary>
-    public void EndWith(CancellationToken ct)
+    public void CancelOn(CancellationToken ct)
     {
         if (ct.CanBeCanceled)
         {

@@ -6,13 +6,13 @@ namespace Waverless.Transport.Lanes;
 /// </summary>
 internal sealed class PendingRequests
 {
-    private const int PlaceBits = 20;
-    private const ulong PlaceMask = (1 << PlaceBits) - 1;
-    private const int PlacesAtFirst = 64;
+    private const int SlotBits = 20;
+    private const ulong SlotMask = (1 << SlotBits) - 1;
+    private const int InitialSlots = 64;
 
     private readonly Lock _gate = new();
     private readonly Stack<int> _free = new();
-    private PendingRequest?[] _places = [];
+    private PendingRequest?[] _slots = [];
     private ulong _uses;
     private int _count;
     private bool _isClosed;
@@ -34,8 +34,8 @@ internal sealed class PendingRequests
                 place = Grow();
             }
 
-            request.Id = (++_uses << PlaceBits) | (uint)place;
-            _places[place] = request;
+            request.Id = (++_uses << SlotBits) | (uint)place;
+            _slots[place] = request;
             _count++;
             return true;
         }
@@ -47,10 +47,10 @@ internal sealed class PendingRequests
     /// </summary>
     public PendingRequest? Take(ulong id)
     {
-        var place = (int)(id & PlaceMask);
+        var place = (int)(id & SlotMask);
         lock (_gate)
         {
-            if (place >= _places.Length || _places[place] is not { } request || request.Id != id)
+            if (place >= _slots.Length || _slots[place] is not { } request || request.Id != id)
             {
                 return null;
             }
@@ -70,9 +70,9 @@ internal sealed class PendingRequests
 
         lock (_gate)
         {
-            for (var place = 0; place < _places.Length; place++)
+            for (var place = 0; place < _slots.Length; place++)
             {
-                if (_places[place] is { } request && request.Deadline <= now)
+                if (_slots[place] is { } request && request.Deadline <= now)
                 {
                     Remove(place);
                     into.Add(request);
@@ -87,8 +87,8 @@ internal sealed class PendingRequests
         lock (_gate)
         {
             _isClosed = true;
-            List<PendingRequest> rest = [.. _places.OfType<PendingRequest>()];
-            Array.Clear(_places);
+            List<PendingRequest> rest = [.. _slots.OfType<PendingRequest>()];
+            Array.Clear(_slots);
             _count = 0;
             return rest;
         }
@@ -96,16 +96,16 @@ internal sealed class PendingRequests
 
     private void Remove(int place)
     {
-        _places[place] = null;
+        _slots[place] = null;
         _free.Push(place);
         _count--;
     }
 
     private int Grow()
     {
-        var first = _places.Length;
-        Array.Resize(ref _places, Math.Max(PlacesAtFirst, 2 * first));
-        for (var place = _places.Length - 1; place > first; place--)
+        var first = _slots.Length;
+        Array.Resize(ref _slots, Math.Max(InitialSlots, 2 * first));
+        for (var place = _slots.Length - 1; place > first; place--)
         {
             _free.Push(place);
         }

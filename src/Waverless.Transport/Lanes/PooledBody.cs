@@ -8,9 +8,9 @@ namespace Waverless.Transport.Lanes;
 /// </summary>
 internal sealed class PooledBody : IDisposable
 {
-    private const int KeptMax = 1024;
-    private static readonly ConcurrentQueue<PooledBody> Kept = new();
-    private static int s_keptCount;
+    private const int PooledMax = 1024;
+    private static readonly ConcurrentQueue<PooledBody> Pool = new();
+    private static int s_pooledCount;
 
     private byte[] _bytes = [];
     private int _length;
@@ -27,9 +27,9 @@ internal sealed class PooledBody : IDisposable
             return null;
         }
 
-        if (Kept.TryDequeue(out var body))
+        if (Pool.TryDequeue(out var body))
         {
-            Interlocked.Decrement(ref s_keptCount);
+            Interlocked.Decrement(ref s_pooledCount);
         }
 
         body ??= new PooledBody();
@@ -48,13 +48,13 @@ internal sealed class PooledBody : IDisposable
         }
 
         ArrayPool<byte>.Shared.Return(bytes);
-        if (Interlocked.Increment(ref s_keptCount) <= KeptMax)
+        if (Interlocked.Increment(ref s_pooledCount) <= PooledMax)
         {
-            Kept.Enqueue(this);
+            Pool.Enqueue(this);
         }
         else
         {
-            Interlocked.Decrement(ref s_keptCount);
+            Interlocked.Decrement(ref s_pooledCount);
         }
     }
 }

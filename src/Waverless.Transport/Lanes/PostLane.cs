@@ -57,7 +57,7 @@ internal sealed class PostLane : IFrameSink
             $"unexpected frame {frame.Type} on a channel for one-way messages"
         );
 
-    ValueTask IFrameSink.OnPauseAsync() => ValueTask.CompletedTask;
+    ValueTask IFrameSink.OnIdleAsync() => ValueTask.CompletedTask;
 
     private bool Append(in TransportMessage message)
     {

@@ -14,15 +14,15 @@ internal sealed class RequestLane : IFrameSink
     /// Maximum number of pending requests at which a request is still written immediately. Above this
     /// number, writes are batched, because more requests are likely to follow.
     /// </summary>
-    private const int AloneMax = 1;
-    private const int KeptMax = 1024;
+    private const int UnbatchedMax = 1;
+    private const int PooledMax = 1024;
 
     private readonly Link _link;
     private readonly WireChannel _channel;
     private readonly LaneWriter _writer;
     private readonly PendingRequests _pending = new();
-    private readonly ConcurrentQueue<PendingRequest> _kept = new();
-    private int _keptCount;
+    private readonly ConcurrentQueue<PendingRequest> _pool = new();
+    private int _pooledCount;
 
     public RequestLane(Link link, WireChannel channel)
     {
@@ -56,7 +56,7 @@ internal sealed class RequestLane : IFrameSink
         var request = Rent();
         var node = _link.Node;
         request.Deadline = node.DeadlineAfter(timeout);
-        request.Began = node.Metrics.TimesRequests ? node.Now : 0;
+        request.StartedAt = node.Metrics.IsTimingEnabled ? node.Now : 0;
         if (!_pending.TryAdd(request))
         {
             _link.Requests.Leave();
@@ -72,8 +72,8 @@ internal sealed class RequestLane : IFrameSink
         );
         Span<byte> bytes = stackalloc byte[FramePrefix.HeaderBytesMax];
         _writer.Append(FrameType.Request, bytes[..header.Write(bytes)], message.Body);
-        request.EndWith(ct);
-        _writer.Flush(isUrgent: _pending.Count <= AloneMax);
+        request.CancelOn(ct);
+        _writer.Flush(isUrgent: _pending.Count <= UnbatchedMax);
         return reply;
     }
 
@@ -95,7 +95,7 @@ internal sealed class RequestLane : IFrameSink
     public void Ping(ulong nonce) => SendNumber(FrameType.Ping, nonce);
 
     /// <summary>Fails all requests that have timed out.</summary>
-    public void EndExpired(long now, List<PendingRequest> expired)
+    public void FailExpired(long now, List<PendingRequest> expired)
     {
         expired.Clear();
         _pending.TakeExpired(now, expired);
@@ -128,7 +128,7 @@ internal sealed class RequestLane : IFrameSink
         }
     }
 
-    public void Say(FrameType type, ReadOnlySpan<byte> header)
+    public void SendFrame(FrameType type, ReadOnlySpan<byte> header)
     {
         _writer.Append(type, header, default);
         _writer.Flush(isUrgent: true);
@@ -160,29 +160,29 @@ internal sealed class RequestLane : IFrameSink
         return ValueTask.CompletedTask;
     }
 
-    ValueTask IFrameSink.OnPauseAsync() => ValueTask.CompletedTask;
+    ValueTask IFrameSink.OnIdleAsync() => ValueTask.CompletedTask;
 
     /// <summary>Puts a request object back into the pool after its reply was read.</summary>
     internal void Return(PendingRequest request)
     {
-        if (Interlocked.Increment(ref _keptCount) <= KeptMax)
+        if (Interlocked.Increment(ref _pooledCount) <= PooledMax)
         {
-            _kept.Enqueue(request);
+            _pool.Enqueue(request);
         }
         else
         {
-            Interlocked.Decrement(ref _keptCount);
+            Interlocked.Decrement(ref _pooledCount);
         }
     }
 
     private PendingRequest Rent()
     {
-        if (!_kept.TryDequeue(out var request))
+        if (!_pool.TryDequeue(out var request))
         {
             return new PendingRequest(this);
         }
 
-        Interlocked.Decrement(ref _keptCount);
+        Interlocked.Decrement(ref _pooledCount);
         return request;
     }
 
@@ -216,10 +216,13 @@ internal sealed class RequestLane : IFrameSink
     private void Complete(PendingRequest request, in TransportReply reply)
     {
         _link.Requests.Leave();
-        if (request.Began != 0)
+        if (request.StartedAt != 0)
         {
-            var after = _link.Node.Since(request.Began);
-            _link.Node.Metrics.Answered(reply.Error?.Code ?? TransportErrorCode.None, after);
+            var after = _link.Node.Since(request.StartedAt);
+            _link.Node.Metrics.RequestCompleted(
+                reply.Error?.Code ?? TransportErrorCode.None,
+                after
+            );
         }
 
         request.Complete(reply);
@@ -228,6 +231,6 @@ internal sealed class RequestLane : IFrameSink
     private void SendNumber(FrameType type, ulong number)
     {
         Span<byte> header = stackalloc byte[NumberHeader.BytesMax];
-        Say(type, header[..NumberHeader.Write(header, number)]);
+        SendFrame(type, header[..NumberHeader.Write(header, number)]);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class Link
             link.MessageBytesMax = (int)
                 Math.Min(welcome.MessageBytesMax, (uint)node.Limits.MessageBytesMax);
             link.Add(channel);
-            _ = link.WidenAsync();
+            _ = link.OpenMoreLanesAsync();
             return link;
         }
         catch
@@ -96,15 +96,15 @@ internal sealed class Link
         CancellationToken ct
     )
     {
-        if (Refusal(message) is { } error)
+        if (CheckCanSend(message) is { } error)
         {
-            Node.Metrics.RefusedToSend(error.Code);
+            Node.Metrics.SendRejected(error.Code);
             return ValueTask.FromResult(new TransportReply(error));
         }
 
         if (!Requests.TryEnter())
         {
-            Node.Metrics.RefusedToSend(TransportErrorCode.Overloaded);
+            Node.Metrics.SendRejected(TransportErrorCode.Overloaded);
             var why =
                 $"too many requests are waiting ({Requests.Count} to this node, limit {Requests.Max})";
             return ValueTask.FromResult(
@@ -112,7 +112,7 @@ internal sealed class Link
             );
         }
 
-        return Lane().SendAsync(message, timeout, ct);
+        return SelectLane().SendAsync(message, timeout, ct);
     }
 
     public async ValueTask<TransportError?> PostAsync(
@@ -122,7 +122,7 @@ internal sealed class Link
     {
         if (message.Body.Length > MessageBytesMax)
         {
-            Node.Metrics.RefusedToSend(TransportErrorCode.TooLarge);
+            Node.Metrics.SendRejected(TransportErrorCode.TooLarge);
             return TooLarge(message);
         }
 
@@ -159,7 +159,7 @@ internal sealed class Link
     {
         if (!OpenStreams.TryEnter())
         {
-            Node.Metrics.RefusedToSend(TransportErrorCode.Overloaded);
+            Node.Metrics.SendRejected(TransportErrorCode.Overloaded);
             var why = $"the limit of {OpenStreams.Max} open streams has been reached";
             throw new TransportStreamException(Error(TransportErrorCode.Overloaded, why));
         }
@@ -167,7 +167,7 @@ internal sealed class Link
         try
         {
             var (channel, _) = await OpenAsync(Purpose.Stream, kind, ct);
-            var stream = new NodeStream(Node, channel, kind, Closed);
+            var stream = new NodeStream(Node, channel, kind, OnStreamClosed);
             lock (_gate)
             {
                 if (_error is null)
@@ -199,7 +199,7 @@ internal sealed class Link
     {
         foreach (var lane in _lanes)
         {
-            lane.EndExpired(now, _expired);
+            lane.FailExpired(now, _expired);
         }
 
         var silent = _idle.Tick();
@@ -214,7 +214,7 @@ internal sealed class Link
             return;
         }
 
-        var pings = (int)(silent / Node.Limits.PingAfter);
+        var pings = (int)(silent / Node.Limits.PingInterval);
         if (pings > _pings)
         {
             _lanes[0].Ping((ulong)now);
@@ -223,7 +223,7 @@ internal sealed class Link
         _pings = pings;
     }
 
-    public void OnReceived() => _idle.End();
+    public void OnReceived() => _idle.Reset();
 
     /// <summary>Reads a channel until it ends, and then fails the link.</summary>
     public async Task ReadAsync(WireChannel channel, IFrameSink sink)
@@ -309,7 +309,7 @@ internal sealed class Link
         : _error is { Code: TransportErrorCode.Stopped } stopped ? stopped
         : Error(TransportErrorCode.Unreachable, "the connection was lost");
 
-    private TransportError? Refusal(in TransportMessage message) =>
+    private TransportError? CheckCanSend(in TransportMessage message) =>
         _error is not null ? Lost(mayHaveBegun: false)
         : message.Body.Length > MessageBytesMax ? TooLarge(message)
         : QueuedBytes() + message.Body.Length > Node.Limits.PeerQueueBytesMax
@@ -340,7 +340,7 @@ internal sealed class Link
     /// Returns the first request channel that is not full. This choice batches small messages on one
     /// channel and keeps them from waiting behind large messages.
     /// </summary>
-    private RequestLane Lane()
+    private RequestLane SelectLane()
     {
         var lanes = _lanes;
         var best = lanes[0];
@@ -352,7 +352,7 @@ internal sealed class Link
         return best;
     }
 
-    private async Task WidenAsync()
+    private async Task OpenMoreLanesAsync()
     {
         try
         {
@@ -420,12 +420,12 @@ internal sealed class Link
             channel.Traffic = Node.Traffic;
             var hello = new Hello
             {
-                VersionMin = ProtocolVersion.Ours.Min,
-                VersionMax = ProtocolVersion.Ours.Max,
+                VersionMin = ProtocolVersion.Supported.Min,
+                VersionMax = ProtocolVersion.Supported.Max,
                 Cluster = Node.Cluster,
                 Node = Node.Id.Value,
                 ExpectedNode = To.Id.Value,
-                Boot = Node.Boot,
+                Boot = Node.BootId,
                 Link = _number,
                 Purpose = purpose,
                 StreamKind = kind,
@@ -450,7 +450,7 @@ internal sealed class Link
                 ),
                 // The remote node checks this node's certificate after this side has completed the
                 // TLS handshake. A rejected certificate therefore looks like a lost connection.
-                _ when _lanes.Length == 0 && IsLost(e) => new WireException(
+                _ when _lanes.Length == 0 && IsConnectionLost(e) => new WireException(
                     TransportErrorCode.NotTrusted,
                     "the node closed the connection without a reply: it does not trust this "
                         + $"node's certificate, or it is stopping ({e.Message})",
@@ -467,11 +467,11 @@ internal sealed class Link
         }
     }
 
-    private static bool IsLost(Exception e) =>
+    private static bool IsConnectionLost(Exception e) =>
         e is WireException { Code: TransportErrorCode.ConnectionLost }
         || (e is IOException and not WireException);
 
-    private void Closed(NodeStream stream)
+    private void OnStreamClosed(NodeStream stream)
     {
         OpenStreams.Leave();
         lock (_gate)

@@ -21,7 +21,7 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
     private Task<LinkOrError>? _connecting;
     private TransportError? _failure;
     private long _failedAt;
-    private TimeSpan _pause;
+    private TimeSpan _retryDelay;
     private int _links;
 
     public NodeAddress Address => address;
@@ -42,7 +42,7 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
                 return Task.FromResult(new LinkOrError(link, null));
             }
 
-            if (_failure is { } failure && node.Since(_failedAt) < _pause)
+            if (_failure is { } failure && node.Since(_failedAt) < _retryDelay)
             {
                 return Task.FromResult(new LinkOrError(null, failure));
             }
@@ -57,7 +57,13 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
     {
         try
         {
-            var link = await Link.ConnectAsync(node, wire, address, Ended, CancellationToken.None);
+            var link = await Link.ConnectAsync(
+                node,
+                wire,
+                address,
+                OnLinkEnded,
+                CancellationToken.None
+            );
             lock (_gate)
             {
                 (_connecting, _failure) = (null, null);
@@ -84,16 +90,16 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
                 // Log a warning only for the first failure, not for each attempt.
                 level = _failure is null ? LogLevel.Warning : LogLevel.Debug;
                 (_connecting, _failure, _failedAt) = (null, error, node.Now);
-                _pause = _backoff.Next();
+                _retryDelay = _backoff.Next();
             }
 
-            node.Metrics.NotConnected(code);
-            Log.NotConnected(node.Logger, level, address, code, e.Message, _pause);
+            node.Metrics.ConnectFailed(code);
+            Log.NotConnected(node.Logger, level, address, code, e.Message, _retryDelay);
             return new LinkOrError(null, error);
         }
     }
 
-    private void Ended(Link link)
+    private void OnLinkEnded(Link link)
     {
         lock (_gate)
         {

@@ -13,7 +13,7 @@ namespace Waverless.Transport.Protocol;
 internal static class Handshake
 {
     public const int MagicLength = 4;
-    private const int BootBytesMax = 64;
+    private const int BootIdBytesMax = 64;
 
     /// <summary>First bytes of each channel.</summary>
     public static ReadOnlySpan<byte> Magic => "WVLS"u8;
@@ -96,7 +96,7 @@ internal static class Handshake
                 {
                     Version = version,
                     Node = node.Id.Value,
-                    Boot = node.Boot,
+                    Boot = node.BootId,
                     MessageBytesMax = (uint)node.Limits.MessageBytesMax,
                 },
                 default
@@ -118,11 +118,11 @@ internal static class Handshake
     private static void Check(Hello hello, NodeId peer, TransportNode node)
     {
         var theirs = new ProtocolVersion(hello.VersionMin, hello.VersionMax);
-        if (ProtocolVersion.Ours.InCommonWith(theirs) is null)
+        if (ProtocolVersion.Supported.Negotiate(theirs) is null)
         {
             throw new WireException(
                 TransportErrorCode.VersionMismatch,
-                $"node {node.Id} supports protocol version {ProtocolVersion.Ours}, "
+                $"node {node.Id} supports protocol version {ProtocolVersion.Supported}, "
                     + $"node {hello.Node} supports {theirs}"
             );
         }
@@ -140,7 +140,7 @@ internal static class Handshake
             throw new WireException(TransportErrorCode.NotTrusted, wrong);
         }
 
-        if (hello.Boot.Length > BootBytesMax)
+        if (hello.Boot.Length > BootIdBytesMax)
         {
             throw Malformed($"the boot id has {hello.Boot.Length} bytes");
         }

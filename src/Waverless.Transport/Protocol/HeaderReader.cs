@@ -12,7 +12,7 @@ internal ref struct HeaderReader(ReadOnlySpan<byte> header)
     public const uint Fixed32Type = 5;
     private const int VarintBytesMax = 10;
 
-    private ReadOnlySpan<byte> _rest = header;
+    private ReadOnlySpan<byte> _remaining = header;
 
     public bool IsMalformed { get; private set; }
 
@@ -28,7 +28,7 @@ internal ref struct HeaderReader(ReadOnlySpan<byte> header)
     /// <summary>Moves to the next field and returns its number. 0 if there is none.</summary>
     public int Next()
     {
-        if (_rest.IsEmpty || !TryVarint(out var tag))
+        if (_remaining.IsEmpty || !TryVarint(out var tag))
         {
             return 0;
         }
@@ -60,36 +60,36 @@ internal ref struct HeaderReader(ReadOnlySpan<byte> header)
 
     private bool TryBytes()
     {
-        if (!TryVarint(out var length) || length > (ulong)_rest.Length)
+        if (!TryVarint(out var length) || length > (ulong)_remaining.Length)
         {
             return false;
         }
 
-        Bytes = _rest[..(int)length];
-        _rest = _rest[(int)length..];
+        Bytes = _remaining[..(int)length];
+        _remaining = _remaining[(int)length..];
         return true;
     }
 
     private bool TrySkip(int length)
     {
-        if (_rest.Length < length)
+        if (_remaining.Length < length)
         {
             return false;
         }
 
-        _rest = _rest[length..];
+        _remaining = _remaining[length..];
         return true;
     }
 
     private bool TryVarint(out ulong value)
     {
         value = 0;
-        for (var index = 0; index < VarintBytesMax && index < _rest.Length; index++)
+        for (var index = 0; index < VarintBytesMax && index < _remaining.Length; index++)
         {
-            value |= (ulong)(_rest[index] & 0x7F) << (7 * index);
-            if (_rest[index] < 0x80)
+            value |= (ulong)(_remaining[index] & 0x7F) << (7 * index);
+            if (_remaining[index] < 0x80)
             {
-                _rest = _rest[(index + 1)..];
+                _remaining = _remaining[(index + 1)..];
                 return true;
             }
         }

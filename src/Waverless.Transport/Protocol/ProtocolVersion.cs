@@ -6,12 +6,12 @@ namespace Waverless.Transport.Protocol;
 internal readonly record struct ProtocolVersion(uint Min, uint Max)
 {
     /// <summary>Versions that this build supports.</summary>
-    public static ProtocolVersion Ours { get; } = new(1, 1);
+    public static ProtocolVersion Supported { get; } = new(1, 1);
 
     /// <summary>
     /// Returns the highest version that both nodes support. Null if there is none.
     /// </summary>
-    public uint? InCommonWith(ProtocolVersion other)
+    public uint? Negotiate(ProtocolVersion other)
     {
         var version = Math.Min(Max, other.Max);
         return version >= Math.Max(Min, other.Min) && version > 0 ? version : null;

@@ -57,9 +57,9 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
         }
         catch (WireException e) when (e.Code != TransportErrorCode.ConnectionLost)
         {
-            node.Metrics.RefusedToTake(e.Code);
+            node.Metrics.ReceiveRejected(e.Code);
             Log.Refused(node.Logger, $"node {channel.Peer}", e.Message);
-            await RefuseAsync(channel, e, patience.Token);
+            await RejectAsync(channel, e, patience.Token);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -73,9 +73,9 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
     }
 
     private static uint Version(Hello hello) =>
-        ProtocolVersion.Ours.InCommonWith(new(hello.VersionMin, hello.VersionMax))!.Value;
+        ProtocolVersion.Supported.Negotiate(new(hello.VersionMin, hello.VersionMax))!.Value;
 
-    private static async Task RefuseAsync(
+    private static async Task RejectAsync(
         WireChannel channel,
         WireException why,
         CancellationToken ct
@@ -128,7 +128,7 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
             }
 
             var others = _sessions.Values.Where(other => other.Peer == peer).ToList();
-            replaced.AddRange(others.Where(other => !other.Boot.Equals(hello.Boot)));
+            replaced.AddRange(others.Where(other => !other.BootId.Equals(hello.Boot)));
             if (others.Count - replaced.Count >= LinksPerPeerMax || IsFull(others.Count > 0))
             {
                 throw new WireException(
@@ -142,7 +142,7 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
                 _posts.Add(peer, posts = new PeerPosts());
             }
 
-            session = new Session(node, handler, peer, hello, posts, Ended);
+            session = new Session(node, handler, peer, hello, posts, OnSessionEnded);
             _sessions.Add((peer, hello.Link), session);
         }
 
@@ -158,7 +158,7 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
         !isKnown
         && _sessions.Keys.Select(key => key.Item1).Distinct().Count() >= node.Limits.PeersMax;
 
-    private void Ended(Session session)
+    private void OnSessionEnded(Session session)
     {
         lock (_gate)
         {

@@ -13,9 +13,9 @@ namespace Waverless.Transport.Serving;
 )]
 internal sealed class PeerPosts
 {
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _semaphore = new(1);
 
-    public Task WaitAsync(CancellationToken ct) => _turn.WaitAsync(ct);
+    public Task WaitAsync(CancellationToken ct) => _semaphore.WaitAsync(ct);
 
-    public void Release() => _turn.Release();
+    public void Release() => _semaphore.Release();
 }

@@ -10,17 +10,17 @@ namespace Waverless.Transport.Serving;
 /// <summary>Receives requests on a channel and sends their replies. Thread-safe.</summary>
 internal sealed class ServingLane : IFrameSink
 {
-    private const int KeptMax = 256;
+    private const int PooledMax = 256;
 
     /// <summary>
     /// A reply is written immediately if the number of other running requests is below this value.
     /// Otherwise, the reply may be batched with later replies.
     /// </summary>
-    private const int AloneMax = 1;
+    private const int UnbatchedMax = 1;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<ulong, ServedRequest> _running = [];
-    private readonly Stack<ServedRequest> _kept = new();
+    private readonly Stack<ServedRequest> _pool = new();
     private readonly Session _session;
     private readonly LaneWriter _writer;
 
@@ -93,7 +93,7 @@ internal sealed class ServingLane : IFrameSink
     /// <summary>
     /// Writes the collected replies, and waits if the other node reads too slowly.
     /// </summary>
-    ValueTask IFrameSink.OnPauseAsync()
+    ValueTask IFrameSink.OnIdleAsync()
     {
         _writer.Flush(isUrgent: true);
         return _writer.WaitForRoomAsync(_session.Node.Limits.PeerQueueBytesMax, _session.Stopping);
@@ -109,15 +109,15 @@ internal sealed class ServingLane : IFrameSink
 
         try
         {
-            Answer(request.Id, request.TakeReply());
+            SendReply(request.Id, request.TakeReply());
         }
         catch (Exception e)
         {
-            AnswerFailed(request, e);
+            SendFailure(request, e);
         }
 
         Finish(request);
-        _writer.Flush(isUrgent: _running.Count < AloneMax);
+        _writer.Flush(isUrgent: _running.Count < UnbatchedMax);
     }
 
     [SuppressMessage(
@@ -132,8 +132,8 @@ internal sealed class ServingLane : IFrameSink
             var why =
                 $"node {_session.Node.Id} is processing {_session.Requests.Count} requests from this node, "
                 + "and its limit is reached";
-            _session.Node.Metrics.RefusedToTake(TransportErrorCode.Overloaded);
-            AnswerError(header.Id, TransportErrorCode.Overloaded, why);
+            _session.Node.Metrics.ReceiveRejected(TransportErrorCode.Overloaded);
+            SendError(header.Id, TransportErrorCode.Overloaded, why);
             return;
         }
 
@@ -162,11 +162,11 @@ internal sealed class ServingLane : IFrameSink
                 return;
             }
 
-            Answer(request.Id, reply.GetAwaiter().GetResult());
+            SendReply(request.Id, reply.GetAwaiter().GetResult());
         }
         catch (Exception e)
         {
-            AnswerFailed(request, e);
+            SendFailure(request, e);
         }
 
         Finish(request);
@@ -192,15 +192,15 @@ internal sealed class ServingLane : IFrameSink
         }
     }
 
-    private void Answer(ulong id, TransportReply reply)
+    private void SendReply(ulong id, TransportReply reply)
     {
         if (reply.Error is { } error)
         {
-            AnswerError(id, error.Code, error.Message, error.At.Value);
+            SendError(id, error.Code, error.Message, error.At.Value);
         }
         else if (reply.Body.Length > _session.MessageBytesMax)
         {
-            AnswerError(
+            SendError(
                 id,
                 TransportErrorCode.HandlerFailed,
                 $"the reply has {reply.Body.Length} bytes, "
@@ -217,26 +217,26 @@ internal sealed class ServingLane : IFrameSink
         reply.Dispose();
     }
 
-    private void AnswerFailed(ServedRequest request, Exception e)
+    private void SendFailure(ServedRequest request, Exception e)
     {
         if (e is OperationCanceledException && request.IsCancelled)
         {
             var code = request.HasExpired
                 ? TransportErrorCode.TimedOut
                 : TransportErrorCode.Cancelled;
-            AnswerError(request.Id, code, "the handler was cancelled");
+            SendError(request.Id, code, "the handler was cancelled");
             return;
         }
 
         Log.HandlerFailed(_session.Node.Logger, e, request.Kind, _session.Peer);
-        AnswerError(
+        SendError(
             request.Id,
             TransportErrorCode.HandlerFailed,
             $"the handler for messages of kind {request.Kind} failed: {e.GetType().Name}"
         );
     }
 
-    private void AnswerError(ulong id, TransportErrorCode code, string why, uint at = 0)
+    private void SendError(ulong id, TransportErrorCode code, string why, uint at = 0)
     {
         Span<byte> header = stackalloc byte[FramePrefix.HeaderBytesMax];
         at = at == 0 ? _session.Node.Id.Value : at;
@@ -248,7 +248,7 @@ internal sealed class ServingLane : IFrameSink
     {
         lock (_gate)
         {
-            return _kept.TryPop(out var request) ? request : new ServedRequest(this);
+            return _pool.TryPop(out var request) ? request : new ServedRequest(this);
         }
     }
 
@@ -259,9 +259,9 @@ internal sealed class ServingLane : IFrameSink
         {
             lock (_gate)
             {
-                if (_kept.Count < KeptMax)
+                if (_pool.Count < PooledMax)
                 {
-                    _kept.Push(request);
+                    _pool.Push(request);
                 }
             }
         }

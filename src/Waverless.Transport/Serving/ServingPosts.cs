@@ -48,5 +48,5 @@ internal sealed class ServingPosts(Session session, PeerPosts turn) : IFrameSink
         }
     }
 
-    public ValueTask OnPauseAsync() => ValueTask.CompletedTask;
+    public ValueTask OnIdleAsync() => ValueTask.CompletedTask;
 }

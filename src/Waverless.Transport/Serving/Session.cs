@@ -47,7 +47,7 @@ internal sealed class Session
     )
     {
         (Node, Handler, Peer, _posts, _ended) = (node, handler, peer, posts, ended);
-        (Link, Boot) = (hello.Link, hello.Boot);
+        (Link, BootId) = (hello.Link, hello.Boot);
         MessageBytesMax = (int)Math.Min(hello.MessageBytesMax, (uint)node.Limits.MessageBytesMax);
         Requests = new InFlight(node.Limits.PeerRequestsMax, node.Received);
         OpenStreams = new InFlight(node.Limits.PeerStreamsMax);
@@ -61,7 +61,7 @@ internal sealed class Session
 
     public ulong Link { get; }
 
-    public ByteString Boot { get; }
+    public ByteString BootId { get; }
 
     public InFlight Requests { get; }
 
@@ -72,7 +72,7 @@ internal sealed class Session
 
     private InFlight OpenStreams { get; }
 
-    public void OnReceived() => _idle.End();
+    public void OnReceived() => _idle.Reset();
 
     /// <summary>Checks whether another channel can be opened for a purpose.</summary>
     /// <exception cref="WireException">The channel must be rejected.</exception>
@@ -138,7 +138,10 @@ internal sealed class Session
 
         if (_idle.Tick() >= Node.Limits.DeadAfter * DeadFactor)
         {
-            End(TransportErrorCode.ConnectionLost, "Timed out waiting for data from the other node.");
+            End(
+                TransportErrorCode.ConnectionLost,
+                "Timed out waiting for data from the other node."
+            );
         }
     }
 
@@ -246,7 +249,7 @@ internal sealed class Session
             return;
         }
 
-        await using var stream = new NodeStream(Node, channel, kind, Closed);
+        await using var stream = new NodeStream(Node, channel, kind, OnStreamClosed);
         if (!TryAdd(stream))
         {
             stream.Abort(TransportErrorCode.ConnectionLost);
@@ -268,7 +271,7 @@ internal sealed class Session
         }
     }
 
-    private void Closed(NodeStream stream)
+    private void OnStreamClosed(NodeStream stream)
     {
         OpenStreams.Leave();
         lock (_gate)

@@ -16,7 +16,7 @@ internal sealed class ChunkedBody(WireChannel channel) : IStreamBody
 
     private readonly byte[] _length = new byte[sizeof(uint)];
     private int _lengthRead;
-    private int _rest;
+    private int _remaining;
     private bool _hasEnded;
 
     public int HeadRoom => sizeof(uint);
@@ -28,19 +28,19 @@ internal sealed class ChunkedBody(WireChannel channel) : IStreamBody
             return 0;
         }
 
-        if (_rest == 0 && !await TryBeginAsync(ct))
+        if (_remaining == 0 && !await TryBeginAsync(ct))
         {
             return 0;
         }
 
-        var read = await channel.ReadAsync(into[..Math.Min(into.Length, _rest)], ct);
+        var read = await channel.ReadAsync(into[..Math.Min(into.Length, _remaining)], ct);
         if (read == 0)
         {
             throw Lost();
         }
 
         channel.Traffic?.Received(read);
-        _rest -= read;
+        _remaining -= read;
         return read;
     }
 
@@ -81,7 +81,7 @@ internal sealed class ChunkedBody(WireChannel channel) : IStreamBody
             );
         }
 
-        _rest = (int)length;
+        _remaining = (int)length;
         _hasEnded = length == 0;
         return !_hasEnded;
     }

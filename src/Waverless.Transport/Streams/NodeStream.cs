@@ -32,7 +32,7 @@ internal sealed class NodeStream : TransportStream
     {
         (_node, _channel, _closed) = (node, channel, closed);
         (Kind, Peer) = (kind, channel.Peer);
-        _body = channel.EndsByItself ? new PlainBody(channel) : new ChunkedBody(channel);
+        _body = channel.CanHalfClose ? new PlainBody(channel) : new ChunkedBody(channel);
         _output = new StreamOutput(this, _body);
         Input = PipeReader.Create(
             new StreamInput(this, _body),

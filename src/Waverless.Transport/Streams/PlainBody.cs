@@ -8,7 +8,7 @@ namespace Waverless.Transport.Streams;
 /// </summary>
 internal sealed class PlainBody(WireChannel channel) : IStreamBody
 {
-    private Task<int>? _arriving;
+    private Task<int>? _pendingRead;
 
     public int HeadRoom => 0;
 
@@ -19,16 +19,16 @@ internal sealed class PlainBody(WireChannel channel) : IStreamBody
     /// </summary>
     public async ValueTask<int> ReadAsync(Memory<byte> into, CancellationToken ct)
     {
-        if (_arriving is null)
+        if (_pendingRead is null)
         {
             var arriving = channel.ReadAsync(Memory<byte>.Empty, CancellationToken.None);
-            _arriving = arriving.IsCompletedSuccessfully ? null : arriving.AsTask();
+            _pendingRead = arriving.IsCompletedSuccessfully ? null : arriving.AsTask();
         }
 
-        if (_arriving is not null)
+        if (_pendingRead is not null)
         {
-            await _arriving.WaitAsync(ct);
-            _arriving = null;
+            await _pendingRead.WaitAsync(ct);
+            _pendingRead = null;
         }
 
         var read = await channel.ReadAsync(into, CancellationToken.None);

@@ -13,9 +13,9 @@ internal sealed class CertificateResult
     /// <summary>
     /// Reason why the certificate is not trusted. Null if it is trusted or was not checked.
     /// </summary>
-    public string? Refusal { get; private set; }
+    public string? RejectionReason { get; private set; }
 
-    public bool Judge(
+    public bool Validate(
         X509Certificate? certificate,
         NodeIdentity identity,
         bool isServer,
@@ -23,7 +23,7 @@ internal sealed class CertificateResult
         TimeProvider time
     )
     {
-        var found = CertificateCheck.Accept(
+        var found = CertificateCheck.Validate(
             certificate,
             identity,
             isServer,
@@ -36,7 +36,7 @@ internal sealed class CertificateResult
         }
 
         Peer = found?.Node;
-        Refusal = found is null ? why : null;
+        RejectionReason = found is null ? why : null;
         return found is not null;
     }
 }

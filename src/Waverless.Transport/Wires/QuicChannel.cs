@@ -15,7 +15,7 @@ internal sealed class QuicChannel(QuicStream stream, NodeId peer) : WireChannel
 
     public override NodeId Peer => peer;
 
-    public override bool EndsByItself => true;
+    public override bool CanHalfClose => true;
 
     public override ValueTask<int> ReadAsync(Memory<byte> into, CancellationToken ct) =>
         stream.ReadAsync(into, ct);

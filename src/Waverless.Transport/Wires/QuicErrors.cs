@@ -32,7 +32,7 @@ internal static class QuicErrors
     /// <summary>
     /// Returns the exception for a failure before the connection was established.
     /// </summary>
-    public static WireException WhileConnecting(Exception e) =>
+    public static WireException ConnectFailure(Exception e) =>
         e switch
         {
             WireException wire => wire,

@@ -20,7 +20,7 @@ internal sealed class QuicLink(QuicConnection connection, NodeId peer) : IWireLi
         }
         catch (Exception e) when (e is QuicException or ObjectDisposedException)
         {
-            var found = QuicErrors.WhileConnecting(e);
+            var found = QuicErrors.ConnectFailure(e);
             throw found.Code == TransportErrorCode.NotTrusted
                 ? found
                 : new WireException(TransportErrorCode.ConnectionLost, e.Message, e);

@@ -71,7 +71,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
             );
             return new QuicLink(connection, to.Id);
         }
-        catch (Exception e) when (verdict.Refusal is { } why)
+        catch (Exception e) when (verdict.RejectionReason is { } why)
         {
             throw new WireException(TransportErrorCode.NotTrusted, why, e);
         }
@@ -91,7 +91,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
                         or System.Net.Sockets.SocketException
             )
         {
-            throw QuicErrors.WhileConnecting(e);
+            throw QuicErrors.ConnectFailure(e);
         }
     }
 
@@ -213,7 +213,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
             DefaultStreamErrorCode = QuicErrors.Number(TransportErrorCode.Cancelled),
             DefaultCloseErrorCode = QuicErrors.Number(TransportErrorCode.Stopped),
             IdleTimeout = options.Limits.DeadAfter * 4,
-            KeepAliveInterval = options.Limits.PingAfter,
+            KeepAliveInterval = options.Limits.PingInterval,
             HandshakeTimeout = options.Limits.HandshakeTimeout,
             MaxInboundBidirectionalStreams = 0,
             MaxInboundUnidirectionalStreams = 0,

@@ -14,7 +14,7 @@ internal sealed class TcpChannel(Socket socket, SslStream tls, NodeId peer) : Wi
 
     public override NodeId Peer => peer;
 
-    public override bool EndsByItself => false;
+    public override bool CanHalfClose => false;
 
     public override ValueTask<int> ReadAsync(Memory<byte> into, CancellationToken ct) =>
         tls.ReadAsync(into, ct);

@@ -65,7 +65,7 @@ internal sealed class TcpWire(TransportOptions options) : IWire
             socket.Dispose();
             throw e switch
             {
-                _ when verdict.Refusal is { } why => new WireException(
+                _ when verdict.RejectionReason is { } why => new WireException(
                     TransportErrorCode.NotTrusted,
                     why,
                     e
@@ -141,7 +141,7 @@ internal sealed class TcpWire(TransportOptions options) : IWire
                         or InvalidOperationException
             )
         {
-            var why = verdict.Refusal ?? e.Message;
+            var why = verdict.RejectionReason ?? e.Message;
             Log.Refused(options.Logger, Remote(socket), why);
             socket.Dispose();
         }

@@ -34,7 +34,7 @@ internal static class TlsRules
             ClientCertificateContext = identity.Context,
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-                verdict.Judge(certificate, identity, isServer: true, expected, time),
+                verdict.Validate(certificate, identity, isServer: true, expected, time),
         };
 
     /// <summary>Returns the options for the listening node.</summary>
@@ -51,6 +51,6 @@ internal static class TlsRules
             ClientCertificateRequired = true,
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-                verdict.Judge(certificate, identity, isServer: false, expected: null, time),
+                verdict.Validate(certificate, identity, isServer: false, expected: null, time),
         };
 }

@@ -20,7 +20,7 @@ internal abstract class WireChannel
     /// Whether the protocol can close or reset the incoming and outgoing directions of the channel
     /// separately.
     /// </summary>
-    public abstract bool EndsByItself { get; }
+    public abstract bool CanHalfClose { get; }
 
     /// <summary>
     /// Reads the available data. Returns 0 if the other node has closed the channel.

@@ -25,7 +25,7 @@ internal static class EngineFingerprint
         var text = string.Create(
             CultureInfo.InvariantCulture,
             $"wasmtime {NativeLibraryName.Version};{RuntimeInformation.OSDescription};"
-                + $"{RuntimeInformation.ProcessArchitecture};{Processor()};"
+                + $"{RuntimeInformation.ProcessArchitecture};{GetCpuFeatures()};"
                 + $"slot {plan.SlotBytes};pool {plan.IsPooled};guard {PoolPlan.GuardBytes};"
                 + $"stack {options.StackBytesMax};{Environment.SystemPageSize}"
                 + $"{(hasSignalTraps ? "" : ";checked")}"
@@ -33,7 +33,7 @@ internal static class EngineFingerprint
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..Length];
     }
 
-    private static string Processor()
+    private static string GetCpuFeatures()
     {
         ReadOnlySpan<bool> features =
         [

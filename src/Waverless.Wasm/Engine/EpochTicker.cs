@@ -21,8 +21,8 @@ internal sealed class EpochTicker : IDisposable
     private readonly Thread _thread;
     private readonly AutoResetEvent _wake = new(initialState: false);
     private readonly Lock _gate = new();
-    private readonly List<GuestActivity> _turns = [];
-    private long _seen;
+    private readonly List<GuestActivity> _activities = [];
+    private long _lastSum;
     private volatile bool _parked;
     private volatile bool _stopping;
 
@@ -39,7 +39,7 @@ internal sealed class EpochTicker : IDisposable
     {
         lock (_gate)
         {
-            _turns.Add(turn);
+            _activities.Add(turn);
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class EpochTicker : IDisposable
     {
         lock (_gate)
         {
-            _turns.Remove(turn);
+            _activities.Remove(turn);
         }
     }
 
@@ -109,14 +109,14 @@ internal sealed class EpochTicker : IDisposable
         {
             long sum = 0;
             var running = false;
-            foreach (var turn in _turns)
+            foreach (var turn in _activities)
             {
-                sum += turn.Turns;
+                sum += turn.Counter;
                 running |= turn.IsRunning;
             }
 
-            var moved = sum != _seen;
-            _seen = sum;
+            var moved = sum != _lastSum;
+            _lastSum = sum;
             return running || moved;
         }
     }

@@ -7,17 +7,17 @@ namespace Waverless.Wasm.Engine;
 internal sealed class GuestActivity
 {
     // Odd while a guest is running. Only the thread that runs the guest writes this field.
-    private long _turns;
+    private long _counter;
 
-    internal long Turns => Volatile.Read(ref _turns);
+    internal long Counter => Volatile.Read(ref _counter);
 
-    internal bool IsRunning => (Turns & 1) != 0;
+    internal bool IsRunning => (Counter & 1) != 0;
 
     /// <summary>
     /// Marks the guest as running. The increment is a full memory barrier, so that the caller then
     /// sees whether the <see cref="EpochTicker"/> is sleeping.
     /// </summary>
-    internal void Begin() => Interlocked.Increment(ref _turns);
+    internal void Begin() => Interlocked.Increment(ref _counter);
 
-    internal void End() => Volatile.Write(ref _turns, _turns + 1);
+    internal void End() => Volatile.Write(ref _counter, _counter + 1);
 }

@@ -128,12 +128,12 @@ internal sealed class WasmEngine
         // used.
         ConfigNative.SetAsyncStackSize(config, (nuint)options.StackBytesMax * 2);
         ConfigNative.SetMaxWasmStack(config, (nuint)options.StackBytesMax);
-        RefuseProposals(config);
+        DisableProposals(config);
         if (plan.IsPooled)
         {
             ConfigNative.SetMemoryReservation(config, plan.SlotBytes);
             ConfigNative.SetMemoryGuardSize(config, PoolPlan.GuardBytes);
-            Pool(config, options, plan);
+            ConfigurePool(config, options, plan);
         }
 
         return config;
@@ -143,7 +143,7 @@ internal sealed class WasmEngine
     /// Disables WebAssembly features that no supported guest uses. These features would use address
     /// space, add run-time checks and increase the attack surface.
     /// </summary>
-    private static void RefuseProposals(nint config)
+    private static void DisableProposals(nint config)
     {
         ConfigNative.SetGcSupport(config, NativeBool.False);
         ConfigNative.SetWasmGc(config, NativeBool.False);
@@ -156,7 +156,7 @@ internal sealed class WasmEngine
         ConfigNative.SetConcurrencySupport(config, NativeBool.False);
     }
 
-    private static void Pool(nint config, WasmOptions options, PoolPlan plan)
+    private static void ConfigurePool(nint config, WasmOptions options, PoolPlan plan)
     {
         var slots = (uint)plan.Slots;
         var pooling = PoolingNative.New();

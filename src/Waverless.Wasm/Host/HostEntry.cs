@@ -31,7 +31,7 @@ internal static unsafe class HostEntry
         }
         catch (Exception e)
         {
-            Record(guest, e);
+            RecordFailure(guest, e);
             return NewTrap();
         }
     }
@@ -42,20 +42,20 @@ internal static unsafe class HostEntry
     /// </summary>
     [UnmanagedCallersOnly]
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions must not reach native code.")]
-    internal static nint Epoch(nint context, nint state, ulong* ticksUntilNext, byte* kind)
+    internal static nint OnEpoch(nint context, nint state, ulong* ticksUntilNext, byte* kind)
     {
         GuestContext? guest = null;
         try
         {
             guest = GuestContext.From(state);
             *ticksUntilNext = 1;
-            (guest.Host as ICooperativeHost)?.TakeTurns();
-            guest.ThrowIfOver();
+            (guest.Host as ICooperativeHost)?.Yield();
+            guest.ThrowIfInterrupted();
             return 0;
         }
         catch (Exception e)
         {
-            Record(guest, e);
+            RecordFailure(guest, e);
             return NewError();
         }
     }
@@ -65,7 +65,7 @@ internal static unsafe class HostEntry
     /// throws.
     /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions must not reach native code.")]
-    private static void Record(GuestContext? guest, Exception reason)
+    private static void RecordFailure(GuestContext? guest, Exception reason)
     {
         try
         {

@@ -36,7 +36,7 @@ internal sealed unsafe class GuestContext : IDisposable
         Output = new GuestOutput();
     }
 
-    internal GuestActivity Turn { get; } = new();
+    internal GuestActivity Activity { get; } = new();
 
     /// <summary>
     /// Handle of this context, stored in the native store so that host functions can find the
@@ -112,14 +112,14 @@ internal sealed unsafe class GuestContext : IDisposable
     /// </summary>
     internal void End()
     {
-        ForgetGuest();
+        ResetGuest();
         _call = null;
         _host = null;
         _app = null;
         Cancellation = default;
     }
 
-    private void ForgetGuest()
+    private void ResetGuest()
     {
         if (_host is { } host)
         {
@@ -132,10 +132,10 @@ internal sealed unsafe class GuestContext : IDisposable
         Batches.Clear();
         InputPosition = null;
         _hasMemory = false;
-        ForgetFailure();
+        ClearFailure();
     }
 
-    private void ForgetFailure()
+    private void ClearFailure()
     {
         ExitCode = null;
         _failed = false;
@@ -179,30 +179,30 @@ internal sealed unsafe class GuestContext : IDisposable
     }
 
     /// <summary>Throws if the deadline has passed or the invocation was cancelled.</summary>
-    internal void ThrowIfOver()
+    internal void ThrowIfInterrupted()
     {
-        if (IsOver(out var status, out var message))
+        if (IsInterrupted(out var status, out var message))
         {
             throw new GuestFaultException(status, message);
         }
     }
 
     /// <summary>Returns whether the deadline has passed or the invocation was cancelled.</summary>
-    internal bool IsOver(out InvocationStatus status, out string message) =>
-        IsOver(App.Time.GetTimestamp(), out status, out message);
+    internal bool IsInterrupted(out InvocationStatus status, out string message) =>
+        IsInterrupted(App.Time.GetTimestamp(), out status, out message);
 
     /// <summary>
     /// Returns whether the invocation was cancelled or its deadline has passed. The caller supplies
     /// the current timestamp.
     /// </summary>
-    internal bool IsOver(long now, out InvocationStatus status, out string message)
+    internal bool IsInterrupted(long now, out InvocationStatus status, out string message)
     {
         status = InvocationStatus.Completed;
         message = string.Empty;
         if (now >= Call.Deadline.Timestamp)
         {
             status = InvocationStatus.TimedOut;
-            message = $"{Call.Address} did not end by its deadline.{Call.BlockedText}";
+            message = $"{Call.Address} did not end by its deadline.{Call.WaitReasonText}";
         }
         else if (Cancellation.IsCancellationRequested)
         {
@@ -225,7 +225,7 @@ internal sealed unsafe class GuestContext : IDisposable
         {
             GuestFaultException fault => (fault.Status, fault.Message),
             InvocationRefusedException refused => (refused.Status, refused.Message),
-            OperationCanceledException when IsOver(out var status, out var message) => (
+            OperationCanceledException when IsInterrupted(out var status, out var message) => (
                 status,
                 message
             ),
@@ -245,14 +245,14 @@ internal sealed unsafe class GuestContext : IDisposable
     /// Clears the recorded failure if the guest ended by calling <c>proc_exit(0)</c>. Returns false
     /// if the guest ended in another way.
     /// </summary>
-    internal bool TryForgetExit()
+    internal bool TryClearExit()
     {
         if (ExitCode != 0)
         {
             return false;
         }
 
-        ForgetFailure();
+        ClearFailure();
         return true;
     }
 
@@ -261,7 +261,7 @@ internal sealed unsafe class GuestContext : IDisposable
     /// the invocation. Returns false if the guest was stopped by a host function or by the
     /// deadline.
     /// </summary>
-    internal bool TryBeginAgain(in NativeFailure failure)
+    internal bool TryResetForRetry(in NativeFailure failure)
     {
         var hasTrapped = !_failed && failure.Code is not (TrapCode.None or TrapCode.Interrupt);
         if (ExitCode is null && !hasTrapped)
@@ -269,7 +269,7 @@ internal sealed unsafe class GuestContext : IDisposable
             return false;
         }
 
-        ForgetGuest();
+        ResetGuest();
         return true;
     }
 

@@ -31,7 +31,7 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
         }
 
         var made = new GuestContext();
-        ticker.Add(made.Turn);
+        ticker.Add(made.Activity);
         return made;
     }
 
@@ -63,7 +63,7 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
 
     private void Free(GuestContext context)
     {
-        ticker.Remove(context.Turn);
+        ticker.Remove(context.Activity);
         context.Dispose();
     }
 

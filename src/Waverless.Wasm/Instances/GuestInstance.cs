@@ -39,7 +39,7 @@ internal unsafe struct GuestInstance
         _store = StoreNative.New(engine, guest.State, 0);
         _context = StoreNative.Context(_store);
         StoreNative.Limit(_store, memoryBytesMax, TableElementsMax, 1, TablesMax, 1);
-        StoreNative.OnEpochDeadline(_store, &HostEntry.Epoch, guest.State, 0);
+        StoreNative.OnEpochDeadline(_store, &HostEntry.OnEpoch, guest.State, 0);
         StoreNative.SetEpochDeadline(_context, 1);
     }
 
@@ -126,12 +126,12 @@ internal unsafe struct GuestInstance
         }
 
         var address = slot.I32;
-        bytes.CopyTo(Allocated(address, length));
+        bytes.CopyTo(GetAllocation(address, length));
         Span<RawValue> arguments = [slot, new RawValue { I32 = length }];
         return Call(function.ExportName, function.SlotCount, arguments, out failure);
     }
 
-    private readonly Span<byte> Allocated(int address, int length)
+    private readonly Span<byte> GetAllocation(int address, int length)
     {
         if (address == 0 && length > 0)
         {

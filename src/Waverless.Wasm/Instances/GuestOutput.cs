@@ -18,7 +18,7 @@ internal sealed class GuestOutput
     /// </summary>
     internal const int LogBytesMax = 1 << 20;
 
-    private const int WordsMax = 512;
+    private const int ExcerptMax = 512;
 
     /// <summary>
     /// Maximum number of lines from standard error that an error message contains.
@@ -58,8 +58,8 @@ internal sealed class GuestOutput
     /// Beginning of the result as text. Some guests write the reason for a failure to the result
     /// before they trap.
     /// </summary>
-    internal string Words =>
-        Encoding.UTF8.GetString((_result ?? _streamed.Written)[..Math.Min(Length, WordsMax)]);
+    internal string ResultExcerpt =>
+        Encoding.UTF8.GetString((_result ?? _streamed.Written)[..Math.Min(Length, ExcerptMax)]);
 
     /// <summary>
     /// Last lines on standard error, where programs usually report why they fail. Null if there are
@@ -77,8 +77,8 @@ internal sealed class GuestOutput
 
             var text = string.Join('\n', lines.TakeLast(LastLinesMax)).Trim();
             return text.Length == 0 ? null
-                : text.Length <= WordsMax ? text
-                : "..." + text[^WordsMax..];
+                : text.Length <= ExcerptMax ? text
+                : "..." + text[^ExcerptMax..];
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class GuestOutput
                 _lastErrors.Dequeue();
             }
 
-            _lastErrors.Enqueue(text.Length <= WordsMax ? text : text[..WordsMax]);
+            _lastErrors.Enqueue(text.Length <= ExcerptMax ? text : text[..ExcerptMax]);
         }
 
         host.Log(level, text);

@@ -72,7 +72,7 @@ internal static class InvocationOutcome
         return InvocationResult.Fail(
             isExhausted ? InvocationStatus.OutOfMemory : InvocationStatus.Failed,
             message
-                + (isExhausted ? $" {Room(used, most)}" : "")
+                + (isExhausted ? $" {DescribeMemory(used, most)}" : "")
                 + (said is null ? "" : $" Standard error: {said}")
         );
     }
@@ -80,7 +80,7 @@ internal static class InvocationOutcome
     private static bool IsExhausted(long used, long most) =>
         used >= most - (most / MemoryHeadroomDivisor);
 
-    private static string Room(long used, long most) =>
+    private static string DescribeMemory(long used, long most) =>
         $"The function's memory had grown to {used} of {most} bytes (limits: memory).";
 
     /// <summary>
@@ -96,12 +96,12 @@ internal static class InvocationOutcome
     )
     {
         var isExhausted = IsExhausted(used, most);
-        var words = guest.Output.Words;
+        var words = guest.Output.ResultExcerpt;
         var said = words.Length == 0 ? "" : $" Output: {words}";
         said += guest.Output.LastErrors is { } errors ? $" Standard error: {errors}" : "";
         return InvocationResult.Fail(
             isExhausted ? InvocationStatus.OutOfMemory : InvocationStatus.Trapped,
-            $"{guest.Call.Address} trapped: {failure.Cause}. {Room(used, most)}{said}"
+            $"{guest.Call.Address} trapped: {failure.Cause}. {DescribeMemory(used, most)}{said}"
         );
     }
 }

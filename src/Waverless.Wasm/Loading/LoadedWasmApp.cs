@@ -233,7 +233,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
     private InvocationResult Run(GuestContext guest, ref GuestInstance instance, bool isNew)
     {
         var function = _binding.Functions[guest.Call.FunctionIndex];
-        if (guest.IsOver(guest.Call.Began, out var status, out var message))
+        if (guest.IsInterrupted(guest.Call.StartTimestamp, out var status, out var message))
         {
             return InvocationResult.Fail(status, message);
         }
@@ -248,7 +248,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             );
         }
 
-        _engine.Ticker.Enter(guest.Turn);
+        _engine.Ticker.Enter(guest.Activity);
         NativeFailure failure = default;
         try
         {
@@ -266,7 +266,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         }
         finally
         {
-            guest.Turn.End();
+            guest.Activity.End();
         }
 
         return InvocationOutcome.Of(guest, instance, function, failure);
@@ -315,14 +315,14 @@ internal sealed class LoadedWasmApp : ILoadedApp
         }
 
         // The program's main function may end with exit(0). The instance can still be used then.
-        if (guest.TryForgetExit())
+        if (guest.TryClearExit())
         {
             return true;
         }
 
         // The main function may have failed only because it expects arguments. Create a new instance
         // without calling main, so that the other exports can still run.
-        if (_binding.Initializer != ModuleInspector.StartExport || !guest.TryBeginAgain(failure))
+        if (_binding.Initializer != ModuleInspector.StartExport || !guest.TryResetForRetry(failure))
         {
             return false;
         }
@@ -345,7 +345,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             for (var index = 0; index < count; index++)
             {
                 var guest = guests[index] = _engine.Contexts.Rent();
-                _engine.Ticker.Enter(guest.Turn);
+                _engine.Ticker.Enter(guest.Activity);
                 instances[index].Open(_engine.Pointer, guest, _memoryBytesMax);
                 if (!instances[index].Instantiate(_prelinked, guest, out _))
                 {
@@ -358,7 +358,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             for (var index = 0; index < count && guests[index] is { } guest; index++)
             {
                 instances[index].Close();
-                guest.Turn.End();
+                guest.Activity.End();
                 guest.End();
                 _engine.Contexts.Return(guest);
             }

@@ -17,11 +17,13 @@ internal sealed class ModuleInspector
     internal const string MemoryExport = "memory";
     internal const string AllocateExport = "allocate";
 
-    private static readonly FunctionSignature Nothing = FunctionSignature.Parse(":");
-    private static readonly FunctionSignature Allocate = FunctionSignature.Parse("i:i");
-    private static readonly FunctionSignature Main = FunctionSignature.Parse(":i");
-    private static readonly FunctionSignature MainWithArguments = FunctionSignature.Parse("ii:i");
-    private static readonly FunctionSignature Payload = FunctionSignature.Parse("ii:");
+    private static readonly FunctionSignature VoidSignature = FunctionSignature.Parse(":");
+    private static readonly FunctionSignature AllocateSignature = FunctionSignature.Parse("i:i");
+    private static readonly FunctionSignature MainSignature = FunctionSignature.Parse(":i");
+    private static readonly FunctionSignature MainWithArgsSignature = FunctionSignature.Parse(
+        "ii:i"
+    );
+    private static readonly FunctionSignature PayloadSignature = FunctionSignature.Parse("ii:");
 
     private readonly AppManifest _manifest;
     private readonly ModuleShape _shape;
@@ -72,7 +74,7 @@ internal sealed class ModuleInspector
         InspectMemory(mustExport: abi == GuestAbi.Original);
         if (abi == GuestAbi.Original && bound.Any(function => function.TakesPayload))
         {
-            Expect(AllocateExport, Allocate, "the node needs it to pass payloads");
+            Expect(AllocateExport, AllocateSignature, "the node needs it to pass payloads");
         }
 
         var initializer = abi == GuestAbi.Original ? FindInitializer() : null;
@@ -91,14 +93,19 @@ internal sealed class ModuleInspector
     {
         if (_shape.FindFunction(InitializeExport) is not null)
         {
-            Expect(InitializeExport, Nothing, "the node calls it to initialize a WASI reactor");
+            Expect(
+                InitializeExport,
+                VoidSignature,
+                "the node calls it to initialize a WASI reactor"
+            );
             return InitializeExport;
         }
 
         var hasMain = _manifest.Functions.Any(function =>
             _shape.FindFunction(function.Name) is { } export && IsMain(export)
         );
-        return !hasMain && _shape.FindFunction(StartExport)?.Signature?.Equals(Nothing) == true
+        return
+            !hasMain && _shape.FindFunction(StartExport)?.Signature?.Equals(VoidSignature) == true
             ? StartExport
             : null;
     }
@@ -138,7 +145,7 @@ internal sealed class ModuleInspector
     private GuestAbi FindAbi() =>
         _shape.FindFunction(StartExport) is not null
         && _manifest.Functions.All(function =>
-            _shape.FindFunction(function.Name) is not { } export || IsEntryOfProgram(export)
+            _shape.FindFunction(function.Name) is not { } export || IsEntryPoint(export)
         )
             ? GuestAbi.Command
             : GuestAbi.Original;
@@ -150,21 +157,21 @@ internal sealed class ModuleInspector
     /// A parameterless <c>main</c> is a function of the app if the module imports from <c>env</c>.
     /// Such a function reports its result through <c>write_result</c> and has no exit code.
     /// </remarks>
-    private bool IsEntryOfProgram(ModuleExport export) =>
+    private bool IsEntryPoint(ModuleExport export) =>
         IsMain(export)
         && (
-            export.Signature!.Equals(MainWithArguments)
+            export.Signature!.Equals(MainWithArgsSignature)
             || _shape.Imports.All(import => import.Module != "env")
         )
         && _shape.FindFunction(AllocateExport) is null;
 
     private static bool IsMain(ModuleExport export) =>
         export is { Name: "main", Signature: { } signature }
-        && (signature.Equals(Main) || signature.Equals(MainWithArguments));
+        && (signature.Equals(MainSignature) || signature.Equals(MainWithArgsSignature));
 
     private FunctionBinding? BindCommand(FunctionManifest function)
     {
-        Expect(StartExport, Nothing, "a command starts with it");
+        Expect(StartExport, VoidSignature, "a command starts with it");
         if (function.Instance == InstanceMode.Reuse && !_isRestored)
         {
             Reject(
@@ -191,13 +198,15 @@ internal sealed class ModuleInspector
             return null;
         }
 
-        var takesPayload = signature.Parameters.AsSpan().SequenceEqual(Payload.Parameters.AsSpan());
+        var takesPayload = signature
+            .Parameters.AsSpan()
+            .SequenceEqual(PayloadSignature.Parameters.AsSpan());
         if (!takesPayload && !signature.Parameters.IsEmpty)
         {
             Reject(
                 AppRejectionCode.ArtifactInvalid,
                 $"Its function '{function.Name}' is {signature}; expected no parameters, or "
-                    + $"{Payload} for the payload's address and length."
+                    + $"{PayloadSignature} for the payload's address and length."
             );
         }
 

@@ -55,7 +55,7 @@ internal static class CacheEntry
     )
     {
         shape = null;
-        refusal = RefuseHeader(entry, fingerprint, sourceHash);
+        refusal = ValidateHeader(entry, fingerprint, sourceHash);
         if (refusal is not null)
         {
             return [];
@@ -84,7 +84,7 @@ internal static class CacheEntry
         return content[(int)shapeBytes..];
     }
 
-    private static string? RefuseHeader(
+    private static string? ValidateHeader(
         ReadOnlySpan<byte> entry,
         string fingerprint,
         ReadOnlySpan<byte> sourceHash

@@ -68,7 +68,7 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
     }
 
     /// <summary>Passes the machine code to <paramref name="use"/>.</summary>
-    internal void Serialize(SpanUse use)
+    internal void Serialize(SpanConsumer use)
     {
         ByteVector code;
         NativeWasmException.ThrowIfError(ModuleNative.Serialize(handle, &code));
@@ -89,5 +89,5 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
     }
 
     /// <summary>Processes bytes that are valid only during the call.</summary>
-    internal delegate void SpanUse(ReadOnlySpan<byte> bytes);
+    internal delegate void SpanConsumer(ReadOnlySpan<byte> bytes);
 }

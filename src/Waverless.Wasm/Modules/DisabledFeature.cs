@@ -25,8 +25,10 @@ internal static class DisabledFeature
     ];
 
     private const string Exceptions = "exceptions";
-    private const string WithoutExceptions = "build it without exceptions, so that it aborts on failure";
-    private const string OneMemory = "build it with a single memory (wasm-opt --multi-memory-lowering)";
+    private const string WithoutExceptions =
+        "build it without exceptions, so that it aborts on failure";
+    private const string OneMemory =
+        "build it with a single memory (wasm-opt --multi-memory-lowering)";
     private const string CollectedTypes = "garbage-collected types";
     private const string LinearMemory = "use a compiler that keeps its objects in linear memory";
 

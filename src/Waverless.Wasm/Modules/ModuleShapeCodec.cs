@@ -57,7 +57,7 @@ internal static class ModuleShapeCodec
             exports.Add(new(from.Text(), from.Kind(), from.Signature(), from.Number()));
         }
 
-        return from.IsWhole
+        return from.IsComplete
             ? new ModuleShape(imports.DrainToImmutable(), exports.DrainToImmutable())
             : null;
     }
@@ -91,11 +91,11 @@ internal static class ModuleShapeCodec
     /// <summary>Reads values in sequence. After an error, all further values are empty.</summary>
     private ref struct Reader(ReadOnlySpan<byte> bytes)
     {
-        private ReadOnlySpan<byte> _rest = bytes;
+        private ReadOnlySpan<byte> _remaining = bytes;
         private bool _failed;
 
         /// <summary>Whether all values were valid and no data is left.</summary>
-        internal readonly bool IsWhole => !_failed && _rest.IsEmpty;
+        internal readonly bool IsComplete => !_failed && _remaining.IsEmpty;
 
         /// <summary>
         /// Reads the item count of a list. A count greater than the number of remaining bytes is
@@ -105,7 +105,7 @@ internal static class ModuleShapeCodec
         {
             var bytes = Take(sizeof(int));
             var count = bytes.IsEmpty ? 0 : BinaryPrimitives.ReadInt32LittleEndian(bytes);
-            if ((uint)count <= (uint)_rest.Length)
+            if ((uint)count <= (uint)_remaining.Length)
             {
                 return count;
             }
@@ -147,21 +147,21 @@ internal static class ModuleShapeCodec
 
         private ReadOnlySpan<byte> Take(int count)
         {
-            if (_rest.Length < count)
+            if (_remaining.Length < count)
             {
                 Fail();
                 return [];
             }
 
-            var taken = _rest[..count];
-            _rest = _rest[count..];
+            var taken = _remaining[..count];
+            _remaining = _remaining[count..];
             return taken;
         }
 
         private void Fail()
         {
             _failed = true;
-            _rest = [];
+            _remaining = [];
         }
     }
 }

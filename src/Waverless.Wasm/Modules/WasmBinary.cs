@@ -16,7 +16,7 @@ internal static class WasmBinary
     /// Checks that the bytes start with the header of a WebAssembly core module. Returns an error
     /// message, or null if the header is valid. Call this method before other code parses the bytes.
     /// </summary>
-    internal static string? Refuse(ReadOnlySpan<byte> bytes)
+    internal static string? Validate(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < 8 || !bytes.StartsWith(Magic))
         {

@@ -55,7 +55,7 @@ internal sealed class BatchCalls
         {
             if (index % OperationsBetweenChecks == OperationsBetweenChecks - 1)
             {
-                guest.ThrowIfOver();
+                guest.ThrowIfInterrupted();
             }
 
             Run(guest, memory, index);
@@ -68,7 +68,7 @@ internal sealed class BatchCalls
     /// <summary>
     /// Copies the values that a batch has read to addresses that the guest specifies.
     /// </summary>
-    internal void Answer(GuestContext guest, int batch, int pairsAddress, int pairsLength)
+    internal void CopyResults(GuestContext guest, int batch, int pairsAddress, int pairsLength)
     {
         const string function = "kv_batch_res";
         var memory = guest.Memory;
@@ -104,7 +104,7 @@ internal sealed class BatchCalls
         foreach (var operation in _operations)
         {
             _ = memory.Range(operation.KeyAddress, operation.KeyLength, Function, "key_ptr");
-            RefuseLongKey(operation);
+            ThrowIfKeyTooLong(operation);
             bytes += operation.KeyLength;
             switch (operation.Kind)
             {
@@ -130,7 +130,7 @@ internal sealed class BatchCalls
         }
     }
 
-    private static void RefuseLongKey(in BatchOperation operation)
+    private static void ThrowIfKeyTooLong(in BatchOperation operation)
     {
         if (operation.KeyLength > KeyBytesMax)
         {

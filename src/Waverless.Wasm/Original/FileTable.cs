@@ -26,7 +26,7 @@ internal sealed class FileTable
             _files.Count == FilesMax
                 ? $"open_file: {FilesMax} files are open; the limit is {FilesMax} per "
                     + "invocation."
-                : FilesFolder.Refuse(name);
+                : FilesFolder.ValidateName(name);
         if (refusal is not null || folder?.Open(Encoding.UTF8.GetString(name)) is not { } file)
         {
             return -1;

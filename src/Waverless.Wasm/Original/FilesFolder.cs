@@ -28,7 +28,7 @@ internal sealed class FilesFolder
     internal string? Root => _root;
 
     /// <summary>Returns the reason why a file name is invalid. Null if it is valid.</summary>
-    internal static string? Refuse(ReadOnlySpan<byte> name)
+    internal static string? ValidateName(ReadOnlySpan<byte> name)
     {
         if (name.IsEmpty || name.Length > NameBytesMax || !Utf8.IsValid(name))
         {

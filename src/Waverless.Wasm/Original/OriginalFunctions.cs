@@ -29,7 +29,7 @@ internal static class OriginalFunctions
         guest.Batches.Run(guest, values[0].I32, values[1].I32, values[2].I32);
 
     private static void BatchResult(GuestContext guest, Span<RawValue> values) =>
-        guest.Batches.Answer(guest, values[0].I32, values[1].I32, values[2].I32);
+        guest.Batches.CopyResults(guest, values[0].I32, values[1].I32, values[2].I32);
 
     private static void OpenFile(GuestContext guest, Span<RawValue> values)
     {
@@ -56,7 +56,7 @@ internal static class OriginalFunctions
         var read = 0;
         do
         {
-            guest.ThrowIfOver();
+            guest.ThrowIfInterrupted();
             var part = buffer.Slice(read, Math.Min(ReadChunkBytes, buffer.Length - read));
             var count = guest.Files.Read(values[0].I32, part, offset + read);
             read += count;

@@ -21,7 +21,8 @@ internal static class GuestVariables
         // Only WASI commands get information about the invocation as environment variables. Other
         // modules read it through a host function, because their instances can be reused and C
         // libraries read the environment only once.
-        var variables = guest.App.Abi == GuestAbi.Command ? All(guest.Call) : Own(guest.Call);
+        var variables =
+            guest.App.Abi == GuestAbi.Command ? All(guest.Call) : OfManifest(guest.Call);
         return [.. variables.Select(variable => $"{variable.Name}={variable.Value}")];
     }
 
@@ -39,14 +40,14 @@ internal static class GuestVariables
         return null;
     }
 
-    private static IEnumerable<(string Name, string Value)> Own(Invocation call) =>
+    private static IEnumerable<(string Name, string Value)> OfManifest(Invocation call) =>
         call.Function.Env.Select(variable => (variable.Key, variable.Value));
 
     private static IEnumerable<(string Name, string Value)> All(Invocation call)
     {
         var request = IncomingRequest.Of(call);
         var type = call.Payload.ContentType ?? request?.ContentType;
-        return Own(call)
+        return OfManifest(call)
             .Concat(OfCall(call, type))
             .Concat(call.Event is { } cause ? OfEvent(call, cause) : [])
             .Concat(request is null ? [] : OfRequest(call, request, type));
@@ -61,7 +62,7 @@ internal static class GuestVariables
         yield return ("WAVERLESS_ATTEMPT", Text(call.Attempt));
         if (type is not null)
         {
-            yield return ("WAVERLESS_CONTENT_TYPE", Plain(type));
+            yield return ("WAVERLESS_CONTENT_TYPE", ReplaceNuls(type));
         }
     }
 
@@ -71,15 +72,15 @@ internal static class GuestVariables
     )
     {
         yield return ("WAVERLESS_EVENT_ID", call.EventId.ToString());
-        if (cause.Kind.IsOfKey())
+        if (cause.Kind.IsKeyChange())
         {
             var found = new FunctionEvent(cause, call.EventId);
-            yield return ("WAVERLESS_KEY", Plain(Encoding.UTF8.GetString(cause.Key.Span)));
+            yield return ("WAVERLESS_KEY", ReplaceNuls(Encoding.UTF8.GetString(cause.Key.Span)));
             yield return ("WAVERLESS_REVISION", Text(found.Revision));
         }
         else if (cause.Kind == EventKind.Timer && TimerFiring.Decode(cause.Key.Span) is { } firing)
         {
-            yield return ("WAVERLESS_TIMER", Plain(firing.Name));
+            yield return ("WAVERLESS_TIMER", ReplaceNuls(firing.Name));
             yield return ("WAVERLESS_SCHEDULED", $"{firing.Scheduled:yyyy-MM-ddTHH:mm:ss.fffZ}");
             yield return ("WAVERLESS_MISSED", Text(firing.Missed));
         }
@@ -98,12 +99,12 @@ internal static class GuestVariables
         yield return ("SERVER_PROTOCOL", "HTTP/1.1");
         yield return ("REQUEST_METHOD", request.Method);
         yield return ("SCRIPT_NAME", "");
-        yield return ("PATH_INFO", Plain(request.Path));
-        yield return ("QUERY_STRING", Plain(request.Query));
+        yield return ("PATH_INFO", ReplaceNuls(request.Path));
+        yield return ("QUERY_STRING", ReplaceNuls(request.Query));
         if (request.Method != "GET")
         {
             yield return ("CONTENT_LENGTH", Text(call.Payload.Bytes.Length));
-            yield return ("CONTENT_TYPE", Plain(type ?? ""));
+            yield return ("CONTENT_TYPE", ReplaceNuls(type ?? ""));
         }
 
         foreach (var (name, value) in request.Headers)
@@ -112,7 +113,10 @@ internal static class GuestVariables
             // for the program's outgoing requests.
             if (!name.Equals("Proxy", StringComparison.OrdinalIgnoreCase))
             {
-                yield return ($"HTTP_{name.ToUpperInvariant().Replace('-', '_')}", Plain(value));
+                yield return (
+                    $"HTTP_{name.ToUpperInvariant().Replace('-', '_')}",
+                    ReplaceNuls(value)
+                );
             }
         }
     }
@@ -120,7 +124,7 @@ internal static class GuestVariables
     /// <summary>
     /// Replaces NUL characters with spaces, because a NUL would end the variable's value.
     /// </summary>
-    private static string Plain(string text) => text.Replace('\0', ' ');
+    private static string ReplaceNuls(string text) => text.Replace('\0', ' ');
 
     private static string Text<T>(T number)
         where T : IFormattable => number.ToString(null, CultureInfo.InvariantCulture);

@@ -187,14 +187,14 @@ internal static class WasiFiles
 
     internal static WasiErrno GetFileStatus(GuestContext guest, int descriptor, uint address) =>
         Of(guest, descriptor) is { } file
-            ? Describe(guest, file.Path, file.IsFolder, address)
+            ? WriteFileStatus(guest, file.Path, file.IsFolder, address)
             : WasiErrno.BadDescriptor;
 
     internal static WasiErrno GetPathStatus(GuestContext guest, ReadOnlySpan<RawValue> values)
     {
         var found = Find(guest, values[0].I32, values[2].I32, values[3].I32, out _, out var path);
         return found == WasiErrno.Success
-            ? Describe(guest, path, Directory.Exists(path), (uint)values[4].I32)
+            ? WriteFileStatus(guest, path, Directory.Exists(path), (uint)values[4].I32)
             : found;
     }
 
@@ -203,7 +203,7 @@ internal static class WasiFiles
     /// </summary>
     internal static int Read(GuestContext guest, OpenFile file, Span<byte> buffer)
     {
-        guest.ThrowIfOver();
+        guest.ThrowIfInterrupted();
         try
         {
             var count = RandomAccess.Read(file.Handle!, buffer, file.Position);
@@ -307,7 +307,12 @@ internal static class WasiFiles
         return path.StartsWith('/') ? null : string.Join('/', parts);
     }
 
-    private static WasiErrno Describe(GuestContext guest, string path, bool isFolder, uint address)
+    private static WasiErrno WriteFileStatus(
+        GuestContext guest,
+        string path,
+        bool isFolder,
+        uint address
+    )
     {
         var memory = guest.Memory;
         if (!memory.Contains(address, FileStatusBytes))

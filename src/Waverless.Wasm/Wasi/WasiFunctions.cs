@@ -24,10 +24,10 @@ internal static class WasiFunctions
     [
         .. Provided(),
         Define("fd_close", "i:i", Close),
-        Define("fd_datasync", "i:i", AnyOpen),
-        Define("fd_fdstat_set_flags", "ii:i", AnyOpen),
-        Define("fd_sync", "i:i", AnyOpen),
-        Define("fd_advise", "iIIi:i", AnyOpen),
+        Define("fd_datasync", "i:i", SucceedIfOpen),
+        Define("fd_fdstat_set_flags", "ii:i", SucceedIfOpen),
+        Define("fd_sync", "i:i", SucceedIfOpen),
+        Define("fd_advise", "iIIi:i", SucceedIfOpen),
         Define("fd_seek", "iIii:i", Seek),
         Define("fd_tell", "ii:i", Tell),
         Define("sched_yield", ":i", static (_, _) => WasiErrno.Success),
@@ -79,10 +79,10 @@ internal static class WasiFunctions
             ("sock_recv", "iiiiii:i"),
             ("sock_send", "iiiii:i"),
             ("sock_shutdown", "ii:i"),
-        }.Select(entry => Define(entry.Name, entry.Signature, Refuse));
+        }.Select(entry => Define(entry.Name, entry.Signature, RejectWrite));
 
     /// <summary>Returns an error for WASI calls that would change a file.</summary>
-    private static WasiErrno Refuse(GuestContext guest, ReadOnlySpan<RawValue> values) =>
+    private static WasiErrno RejectWrite(GuestContext guest, ReadOnlySpan<RawValue> values) =>
         WasiFiles.Of(guest, values[0].I32) is null ? WasiErrno.BadDescriptor : WasiErrno.ReadOnly;
 
     private static HostFunction Define(string name, string signature, WasiCall call) =>
@@ -97,7 +97,7 @@ internal static class WasiFunctions
             }
         );
 
-    private static WasiErrno AnyOpen(GuestContext guest, ReadOnlySpan<RawValue> values) =>
+    private static WasiErrno SucceedIfOpen(GuestContext guest, ReadOnlySpan<RawValue> values) =>
         WasiStreams.IsStandard(values[0].I32) || WasiFiles.Of(guest, values[0].I32) is not null
             ? WasiErrno.Success
             : WasiErrno.BadDescriptor;
@@ -149,7 +149,7 @@ internal static class WasiRandom
 
         for (uint done = 0; done < count; done += ChunkBytes)
         {
-            guest.ThrowIfOver();
+            guest.ThrowIfInterrupted();
             var part = Math.Min(ChunkBytes, count - done);
             RandomNumberGenerator.Fill(memory.Slice(address + done, part));
         }

@@ -19,7 +19,7 @@ internal static class WasiPoll
     private const byte Clock = 0;
     private const ushort Absolute = 1;
 
-    private static readonly TimeSpan SleepMax = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxSleepDuration = TimeSpan.FromDays(1);
 
     internal static WasiErrno Poll(GuestContext guest, ReadOnlySpan<RawValue> values)
     {
@@ -45,7 +45,7 @@ internal static class WasiPoll
         var shortest = ulong.MaxValue;
         for (var index = 0; index < left.Length; index++)
         {
-            left[index] = Left(guest, subscriptions.AsSpan(index * SubscriptionBytes));
+            left[index] = TimeUntilReady(guest, subscriptions.AsSpan(index * SubscriptionBytes));
             shortest = Math.Min(shortest, left[index]);
         }
 
@@ -56,7 +56,7 @@ internal static class WasiPoll
     }
 
     /// <summary>Returns the time in nanoseconds until a subscription is ready.</summary>
-    private static ulong Left(GuestContext guest, ReadOnlySpan<byte> subscription)
+    private static ulong TimeUntilReady(GuestContext guest, ReadOnlySpan<byte> subscription)
     {
         if (subscription[8] != Clock)
         {
@@ -78,7 +78,7 @@ internal static class WasiPoll
 
     private static void Sleep(GuestContext guest, ulong nanoseconds)
     {
-        guest.ThrowIfOver();
+        guest.ThrowIfInterrupted();
         if (nanoseconds == 0)
         {
             return;
@@ -87,14 +87,16 @@ internal static class WasiPoll
         // A wait can end too soon, because a timer may fire early or the invocation's deadline may
         // come first. Check the clock after each wait.
         var time = guest.App.Time;
-        var wanted = TimeSpan.FromTicks((long)Math.Min(nanoseconds / 100, (ulong)SleepMax.Ticks));
+        var wanted = TimeSpan.FromTicks(
+            (long)Math.Min(nanoseconds / 100, (ulong)MaxSleepDuration.Ticks)
+        );
         var start = time.GetTimestamp();
         for (var left = wanted; left > TimeSpan.Zero; left = wanted - time.GetElapsedTime(start))
         {
             var allowed = guest.Call.Deadline.Remaining(time) + TimeSpan.FromMilliseconds(1);
             var wait = left < allowed ? left : allowed;
             HostWait.For(guest, DelayAsync(wait, time, guest.Cancellation));
-            guest.ThrowIfOver();
+            guest.ThrowIfInterrupted();
         }
     }
 

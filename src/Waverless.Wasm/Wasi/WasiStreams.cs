@@ -168,7 +168,7 @@ internal static class WasiStreams
 
             var buffer = memory.Slice(address, length);
             var moved = file is null
-                ? Move(guest, buffer, descriptor)
+                ? TransferBuffer(guest, buffer, descriptor)
                 : WasiFiles.Read(guest, file, buffer);
             if (moved < 0)
             {
@@ -186,7 +186,7 @@ internal static class WasiStreams
         return WasiErrno.Success;
     }
 
-    private static int Move(GuestContext guest, Span<byte> buffer, int descriptor)
+    private static int TransferBuffer(GuestContext guest, Span<byte> buffer, int descriptor)
     {
         if (descriptor == Input)
         {

@@ -79,12 +79,12 @@ public sealed class CgiAnswerTests
         var body = new MemoryStream();
         var context = new DefaultHttpContext();
         context.Response.Body = body;
-        context.Features.Set(CgiAnswer.Instance);
+        context.Features.Set(CgiResponse.Instance);
         var result = InvocationResult.Completed(Encoding.UTF8.GetBytes(answer)) with
         {
             Cascade = cascade,
         };
-        await FunctionAnswer.WriteAsync(context, result);
+        await FunctionResponder.WriteAsync(context, result);
         await context.Response.CompleteAsync();
         return (context.Response, Encoding.UTF8.GetString(body.ToArray()));
     }

@@ -98,7 +98,7 @@ public sealed class ClusterDeadLetterRoutesTests
     )
     {
         var other = cluster.ServicesOf(node.Value == 1 ? 2 : 1).GetRequiredService<Node>();
-        var answer = await other.Cluster!.Peers.AskAsync(
+        var answer = await other.Cluster!.Peers.RequestAsync(
             node,
             ClusterMessages.View,
             new ViewRequest { Name = view, Arguments = { [argument] = value } },

@@ -107,7 +107,7 @@ public sealed class LokiTests
     [InlineData("https://me:s%C3%A9same@loki", "https://loki/loki/api/v1/push", "me:sésame")]
     public void An_address_may_have_a_path_and_a_user(string text, string push, string? user = null)
     {
-        using var request = new LokiTarget(new Uri(text), "team").Push(default);
+        using var request = new LokiTarget(new Uri(text), "team").CreateRequest(default);
 
         Assert.Equal(push, request.RequestUri!.AbsoluteUri);
         Assert.Equal(["team"], request.Headers.GetValues("X-Scope-OrgID"));
@@ -159,7 +159,7 @@ public sealed class LokiTests
     }
 
     [Theory]
-    [InlineData(StatusCodes.Status503ServiceUnavailable, LokiSender.TriesMax)]
+    [InlineData(StatusCodes.Status503ServiceUnavailable, LokiSender.AttemptsMax)]
     [InlineData(StatusCodes.Status400BadRequest, 1)]
     public async Task Lines_that_Loki_does_not_take_are_given_up_and_counted(int status, int tries)
     {

@@ -16,7 +16,7 @@ public sealed class NodeMetersTests
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
         var exported = new List<MetricSnapshot>();
         using var meters = NodeMeters
-            .Read(node.Services, new TelemetryOptions())
+            .CreateBuilder(node.Services, new TelemetryOptions())
             .AddInMemoryExporter(exported)
             .Build();
         var counter = node

@@ -38,7 +38,7 @@ public sealed class OpenLoopTests
         var recorder = new LatencyRecorder(_time, new LoadWindow(from, TimeSpan.FromSeconds(3)));
         var loop = new OpenLoop(target, recorder, _time, target);
 
-        const int Calls = OpenLoop.UnderWayMax + 5;
+        const int Calls = OpenLoop.PendingMax + 5;
         await Task.Run(() => target.EndAfter(loop.Send(from, Calls, Calls, ct)), ct);
 
         Assert.Equal(Calls, recorder.Calls);

@@ -47,8 +47,8 @@ public sealed class DevClusterTests
         string state
     )
     {
-        await tool.SayAsync(order);
-        await tool.SayAsync("nodes");
+        await tool.WriteLineAsync(order);
+        await tool.WriteLineAsync("nodes");
         await text.UntilAsync($"2  {state}");
     }
 

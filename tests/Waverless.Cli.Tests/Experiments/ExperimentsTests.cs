@@ -8,7 +8,7 @@ public sealed class ExperimentsTests
     private static readonly LoadSettings Shortest = new()
     {
         WarmUp = TimeSpan.Zero,
-        Length = TimeSpan.FromMilliseconds(200),
+        Duration = TimeSpan.FromMilliseconds(200),
     };
 
     [FullRunTheory]

@@ -74,7 +74,7 @@ internal sealed record ToolSession
             Folder = Folder,
             Time = Time,
             Width = Width,
-            Variable = name =>
+            GetVariable = name =>
                 name switch
                 {
                     "WAVERLESS_URL" => Node?.ToString(),

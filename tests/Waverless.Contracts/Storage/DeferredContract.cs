@@ -235,12 +235,12 @@ public abstract class DeferredContract : StorageContract
     private static void Set(Commit c, string name, long timers, bool isReserve = false)
     {
         c.Put(Timer(name), "timer"u8, KeyArea.System);
-        c.DeferredMax(new DeferredCounts(timers, long.MaxValue), isReserve);
+        c.LimitDeferred(new DeferredCounts(timers, long.MaxValue), isReserve);
     }
 
     private static void Delay(Commit c, long messages, bool isReserve = false)
     {
-        c.DeferredMax(new DeferredCounts(long.MaxValue, messages), isReserve);
+        c.LimitDeferred(new DeferredCounts(long.MaxValue, messages), isReserve);
         c.AddEvent(
             EventCondition.Always,
             default,
@@ -258,7 +258,7 @@ public abstract class DeferredContract : StorageContract
 
     private static void Accept(Commit c, ulong revision, long messages)
     {
-        c.DeferredMax(new DeferredCounts(0, messages), isReserve: true);
+        c.LimitDeferred(new DeferredCounts(0, messages), isReserve: true);
         c.Accept(
             Other,
             revision,

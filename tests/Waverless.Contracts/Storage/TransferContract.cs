@@ -59,9 +59,9 @@ public abstract class TransferContract : StorageContract
             await DeleteAsync("comes and goes");
             var done = Assert.Single(await EventsAsync("f", EventState.Ready));
             await CommittedAsync(c => c.Complete(B("f"), EventState.Ready, done.Position));
-            Assert.True(export.TouchedCount > 0);
-            Write(import, export.ReadTouched);
-            Assert.Equal(0, export.TouchedCount);
+            Assert.True(export.ChangedCount > 0);
+            Write(import, export.ReadChanged);
+            Assert.Equal(0, export.ChangedCount);
             Assert.Equal(export.LastRevision, import.Complete());
         }
 
@@ -171,13 +171,13 @@ public abstract class TransferContract : StorageContract
 
         Assert.Null(import.Write(chunk, 0));
         Assert.Null(import.Write(chunk, 0));
-        var sum = moving.Sum();
+        var sum = moving.Summarize();
         sum.Digest ^= 1;
         Assert.Contains("is incomplete", import.Finish([sum], 0), StringComparison.Ordinal);
         Assert.Contains("0 were sent", import.Finish([], 0), StringComparison.Ordinal);
         Assert.DoesNotContain(P, _target!.Partitions);
-        Assert.Null(import.Finish([moving.Sum()], 0));
-        Assert.Null(import.Finish([moving.Sum()], 0));
+        Assert.Null(import.Finish([moving.Summarize()], 0));
+        Assert.Null(import.Finish([moving.Summarize()], 0));
         Assert.Equal(Texts(Dump(Source)), Texts(Dump(Target)));
         import.Discard();
         Assert.DoesNotContain(P, _target.Partitions);
@@ -265,11 +265,11 @@ public abstract class TransferContract : StorageContract
     [Fact]
     public async Task What_is_remembered_is_there_after_a_restart()
     {
-        Assert.Null(Source.Recall());
-        Source.Remember("one"u8);
-        Source.Remember("two"u8);
+        Assert.Null(Source.LoadNodeState());
+        Source.SaveNodeState("one"u8);
+        Source.SaveNodeState("two"u8);
         await ReopenAsync();
-        Assert.Equal(B("two"), Source.Recall());
+        Assert.Equal(B("two"), Source.LoadNodeState());
     }
 
     protected override async ValueTask CloseAsync()
@@ -325,7 +325,7 @@ public abstract class TransferContract : StorageContract
         using var export = from.Export(P);
         var import = to.Import(P, export.Incarnation);
         Write(import, export.ReadNext);
-        Write(import, export.ReadTouched);
+        Write(import, export.ReadChanged);
         Assert.Equal(export.LastRevision, import.Complete());
     }
 

@@ -28,12 +28,12 @@ public sealed class QualifiedKeyTests
     [Fact]
     public void Keys_in_messages_are_short_and_printable()
     {
-        Assert.Equal("'a\uFFFDb'", KeyText.Show("a\nb"u8));
-        Assert.Equal("'\uFFFD'", KeyText.Show([0xFF]));
-        Assert.Equal("''", KeyText.Show([]));
+        Assert.Equal("'a\uFFFDb'", KeyText.Format("a\nb"u8));
+        Assert.Equal("'\uFFFD'", KeyText.Format([0xFF]));
+        Assert.Equal("''", KeyText.Format([]));
         Assert.Equal(
             $"'{new string('a', 80)}...'",
-            KeyText.Show(Enumerable.Repeat((byte)'a', 99).ToArray())
+            KeyText.Format(Enumerable.Repeat((byte)'a', 99).ToArray())
         );
     }
 }

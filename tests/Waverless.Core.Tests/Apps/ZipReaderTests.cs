@@ -65,7 +65,7 @@ public sealed class ZipReaderTests
     {
         var zip = new ZipBuilder().Add("app.yaml", "fns: {f: }").Add(path, "x").Build();
         var fault = Refuse(PackageProblem.PathInvalid, zip);
-        Assert.Equal(EntryPath.Show(path.Replace('\\', '/')), fault.Entry);
+        Assert.Equal(EntryPath.Format(path.Replace('\\', '/')), fault.Entry);
         Assert.Contains("The path", Assert.Single(fault.Reasons), StringComparison.Ordinal);
     }
 

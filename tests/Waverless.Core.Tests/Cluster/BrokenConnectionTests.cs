@@ -16,7 +16,7 @@ public sealed class BrokenConnectionTests
             var home = sim.HomeOf("app");
             var other = sim.Other(home);
             await other.SetAsync("app", "k", "1");
-            sim.Network.Faults = new LinkFaults { DelayLow = TimeSpan.FromMilliseconds(20) };
+            sim.Network.Faults = new LinkFaults { MinDelay = TimeSpan.FromMilliseconds(20) };
             var reading = other.GetAsync("app", "k");
             for (var i = 0; i < 3; i++)
             {
@@ -50,7 +50,7 @@ public sealed class BrokenConnectionTests
                     return true;
                 });
             hasLeft = true;
-            Assert.Equal(0, sim.Nodes[2].Node.Cluster!.Homes.Map.SharesOf(new NodeId(3)));
+            Assert.Equal(0, sim.Nodes[2].Node.Cluster!.Homes.Map.ShardCountOf(new NodeId(3)));
         });
     }
 }

@@ -76,7 +76,7 @@ public sealed class ClusterBlobTests
             await _sim.Loop.DelayAsync(5);
             Assert.True(await RecordsAsync() > 0);
 
-            await _sim.Loop.DelayAsync(2 * BlobLeases.Lease.TotalSeconds);
+            await _sim.Loop.DelayAsync(2 * BlobLeases.LeaseDuration.TotalSeconds);
             Assert.Equal(0, await RecordsAsync());
         });
 

@@ -61,7 +61,7 @@ public sealed class ClusterLockTests
             var held = await LockAsync(One);
             var waiting = LockAsync(Two);
             await _sim.Loop.DelayAsync(1);
-            _sim.Network.Faults = new LinkFaults { DelayLow = Second / 50 };
+            _sim.Network.Faults = new LinkFaults { MinDelay = Second / 50 };
             var freeing = FreeAsync(One, held);
             await _sim.Loop.DelayAsync(0.01);
             _sim.Network.Reset(new NodeId(One.Id), new NodeId(Home.Id));

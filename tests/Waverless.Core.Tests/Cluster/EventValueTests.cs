@@ -232,7 +232,7 @@ public sealed class EventValueTests
             async home =>
             {
                 const int Events =
-                    ValuePrefetchPolicy.UselessMax + ValuePrefetchPolicy.TryEvery + 10;
+                    ValuePrefetchPolicy.UnreadMax + ValuePrefetchPolicy.ProbeEvery + 10;
                 for (var i = 0; i < Events; i++)
                 {
                     await home.SetAsync("shop", "order_1", new string('x', 10_000));
@@ -242,7 +242,7 @@ public sealed class EventValueTests
                 var sent = _sent.Where(sent => sent.Kind == ClusterMessages.RunEvent).ToList();
                 Assert.Equal(Events, sent.Count);
                 Assert.Equal(
-                    ValuePrefetchPolicy.UselessMax + 1,
+                    ValuePrefetchPolicy.UnreadMax + 1,
                     sent.Count(one => one.Bytes > 10_000)
                 );
             }

@@ -10,7 +10,8 @@ public sealed class FrozenNodeTests
     private readonly ClusterSim _sim = new();
 
     /// <summary>Maximum duration of a call that was sent before the failure was detected.</summary>
-    private TimeSpan Noticed => _sim.Network.DeadAfter!.Value + OwnerRequestLimits.ReachTimeout;
+    private TimeSpan Noticed =>
+        _sim.Network.SilenceTimeout!.Value + OwnerRequestLimits.ReachTimeout;
 
     [Fact]
     public void Calls_to_a_frozen_node_share_one_budget_for_all_their_tries() =>

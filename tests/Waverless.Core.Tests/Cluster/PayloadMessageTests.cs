@@ -53,7 +53,7 @@ public sealed class PayloadMessageTests
         Call.WriteTo(buffer.AsSpan(0, size));
         var payload = new BytesField(CallRequest.PayloadFieldNumber, new("xyz"u8.ToArray()));
 
-        var sent = payload.After(buffer, size).ToArray();
+        var sent = payload.AppendTo(buffer, size).ToArray();
 
         Assert.Equal("0A016112016648016801520378797A", Convert.ToHexString(sent));
     }

@@ -17,13 +17,13 @@ public sealed class ReplacedNodeTests
         {
             var older = sim.Nodes[id];
             var later = await sim.BootAgainAsync(id);
-            await sim.UntilAsync(() => older.Node.Cluster!.DataConcern is not null);
+            await sim.UntilAsync(() => older.Node.Cluster!.DataAlert is not null);
             await sim.Loop.DelayAsync(1);
 
-            var concern = older.Node.Cluster!.DataConcern!;
+            var concern = older.Node.Cluster!.DataAlert!;
             Assert.Equal("node_replaced", concern.Code);
             Assert.Contains("Stop it, or give it another node id.", concern.Text, default);
-            Assert.Null(later.Node.Cluster!.DataConcern);
+            Assert.Null(later.Node.Cluster!.DataAlert);
 
             var apps = Enumerable.Range(0, 100).Select(i => $"app{i}");
             foreach (var app in apps.Where(app => sim.HomeOf(app) == id))
@@ -57,7 +57,7 @@ public sealed class ReplacedNodeTests
             await older.On(async () => await older.Store(name).SetTextAsync("in_1", "x"));
             await sim.UntilAsync(() => sim.Attempts.Count > 1);
             await sim.BootAgainAsync(3);
-            await sim.UntilAsync(() => older.Node.Cluster!.DataConcern is not null);
+            await sim.UntilAsync(() => older.Node.Cluster!.DataAlert is not null);
             await sim.Loop.DelayAsync(1);
 
             var attempts = sim.Attempts.Count;
@@ -77,7 +77,7 @@ public sealed class ReplacedNodeTests
         {
             var older = sim.Nodes[3];
             await sim.BootAgainAsync(3);
-            await sim.UntilAsync(() => older.Node.Cluster!.DataConcern is not null);
+            await sim.UntilAsync(() => older.Node.Cluster!.DataAlert is not null);
             await sim.Loop.DelayAsync(1);
 
             // The engine was already writing this commit when the process was replaced.
@@ -98,13 +98,13 @@ public sealed class ReplacedNodeTests
         {
             var older = sim.Nodes[3];
             var later = await sim.BootAgainAsync(3);
-            await sim.UntilAsync(() => older.Node.Cluster!.DataConcern is not null);
+            await sim.UntilAsync(() => older.Node.Cluster!.DataAlert is not null);
             await sim.Loop.DelayAsync(20);
 
             var follower = later.Node.Cluster!.Moves!.Follower;
-            var greeting = follower.Greeting;
+            var greeting = follower.Registration;
             await sim.Loop.DelayAsync(60);
-            Assert.Equal(greeting, follower.Greeting);
+            Assert.Equal(greeting, follower.Registration);
         });
     }
 

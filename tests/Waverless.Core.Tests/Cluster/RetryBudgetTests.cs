@@ -11,13 +11,13 @@ public sealed class RetryBudgetTests
         var budget = new RetryBudget(new FakeTimeProvider());
         for (var i = 0; i < 100_000; i++)
         {
-            budget.Sent();
+            budget.RecordCall();
         }
 
         Assert.Equal(RetryBudget.SavedMax, TakeAll(budget));
         for (var i = 0; i < 50 * RetryBudget.CallsPerRetry; i++)
         {
-            budget.Sent();
+            budget.RecordCall();
         }
 
         Assert.InRange(TakeAll(budget), 49, 50);

@@ -139,7 +139,7 @@ public sealed class InvocationMetricsTests
     {
         for (var i = 0; i < times; i++)
         {
-            metrics.Got("app", metrics.Begin(), 10);
+            metrics.RecordGet("app", metrics.Begin(), 10);
             var watched = metrics.Watch(
                 "app",
                 new ValueTask<CommitResult>(CommitResult.Committed(default)),

@@ -53,9 +53,9 @@ public sealed class CascadeTests
 
         cascade.RootEnded(failed: false);
 
-        var sum = cascade.Report();
+        var sum = cascade.CreateReport();
         Assert.True(sum.IsFinished);
-        Assert.True(cascade.Answered.IsCompletedSuccessfully);
+        Assert.True(cascade.Completion.IsCompletedSuccessfully);
         Assert.Equal(2, sum.Invocations);
     }
 
@@ -69,9 +69,9 @@ public sealed class CascadeTests
         }
 
         Report(CascadeLimits.EndedMax / 2);
-        Assert.Equal(CascadeLimits.EndedMax + 1, cascade.Report().Invocations);
+        Assert.Equal(CascadeLimits.EndedMax + 1, cascade.CreateReport().Invocations);
         Report(0);
-        Assert.Equal(CascadeLimits.EndedMax + 2, cascade.Report().Invocations);
+        Assert.Equal(CascadeLimits.EndedMax + 2, cascade.CreateReport().Invocations);
 
         void Report(int number)
         {

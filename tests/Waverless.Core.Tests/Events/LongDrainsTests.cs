@@ -15,15 +15,15 @@ public sealed class LongDrainsTests
         var long_ = TimeProvider.System.TimestampFrequency * FunctionStatistics.LongMs / 1_000;
         for (var run = 0; run < 3; run++)
         {
-            statistics.Ran(long_);
+            statistics.RecordRun(long_);
             Assert.False(statistics.IsLong);
         }
 
-        statistics.Ran(long_);
+        statistics.RecordRun(long_);
         Assert.True(statistics.IsLong);
         for (var run = 0; run < 4; run++)
         {
-            statistics.Ran(1);
+            statistics.RecordRun(1);
         }
 
         Assert.False(statistics.IsLong);

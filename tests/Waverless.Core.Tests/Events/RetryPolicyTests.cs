@@ -12,7 +12,9 @@ public sealed class RetryPolicyTests
         {
             var ceiling = Math.Min(0.1 * Math.Pow(2, failed - 1), 2);
             Assert.InRange(
-                policy.After(failed, FunctionRetry.Default, ErrorClass.Failed)!.Value.TotalSeconds,
+                policy
+                    .GetDelay(failed, FunctionRetry.Default, ErrorClass.Failed)!
+                    .Value.TotalSeconds,
                 ceiling / 2,
                 ceiling
             );
@@ -24,9 +26,9 @@ public sealed class RetryPolicyTests
     {
         var policy = Policy(5, 0.1, 30);
 
-        Assert.NotNull(policy.After(4, FunctionRetry.Default, ErrorClass.Failed));
-        Assert.Null(policy.After(5, FunctionRetry.Default, ErrorClass.Failed));
-        Assert.Null(policy.After(6, FunctionRetry.Default, ErrorClass.Failed));
+        Assert.NotNull(policy.GetDelay(4, FunctionRetry.Default, ErrorClass.Failed));
+        Assert.Null(policy.GetDelay(5, FunctionRetry.Default, ErrorClass.Failed));
+        Assert.Null(policy.GetDelay(6, FunctionRetry.Default, ErrorClass.Failed));
     }
 
     [Fact]
@@ -37,7 +39,7 @@ public sealed class RetryPolicyTests
         var pauses = 0.0;
         for (var failed = 1; failed < Attempts; failed++)
         {
-            var pause = policy.After(failed, FunctionRetry.Default, ErrorClass.Failed)!.Value;
+            var pause = policy.GetDelay(failed, FunctionRetry.Default, ErrorClass.Failed)!.Value;
             pauses += pause.TotalSeconds;
         }
 
@@ -50,7 +52,7 @@ public sealed class RetryPolicyTests
         var policy = Policy(14, 0.1, 300);
         var retry = new FunctionRetry { Always = new() { Attempts = 50 } };
 
-        Assert.InRange(policy.After(40, retry, ErrorClass.Failed)!.Value.TotalSeconds, 15, 30);
+        Assert.InRange(policy.GetDelay(40, retry, ErrorClass.Failed)!.Value.TotalSeconds, 15, 30);
     }
 
     [Fact]
@@ -59,7 +61,9 @@ public sealed class RetryPolicyTests
         var policy = Policy(int.MaxValue, TimeSpan.FromDays(300).TotalSeconds, 86_400);
 
         Assert.InRange(
-            policy.After(1_000_000, FunctionRetry.Default, ErrorClass.Failed)!.Value.TotalSeconds,
+            policy
+                .GetDelay(1_000_000, FunctionRetry.Default, ErrorClass.Failed)!
+                .Value.TotalSeconds,
             43_200,
             86_400
         );

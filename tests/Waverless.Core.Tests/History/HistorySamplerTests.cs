@@ -17,7 +17,7 @@ public sealed class HistorySamplerTests
         var kept = 0;
         for (var i = 0; i < count; i++)
         {
-            kept += _sampler.Keeps(from + (i * (Second / count)), ticks(i)) ? 1 : 0;
+            kept += _sampler.ShouldKeep(from + (i * (Second / count)), ticks(i)) ? 1 : 0;
         }
 
         return kept;
@@ -53,16 +53,18 @@ public sealed class HistorySamplerTests
         Run(0, 20_000, i => 100 + (i % 100));
         Run(Second, 100, i => 100 + (i % 50));
 
-        Assert.InRange(_sampler.UsualMost, 180, 230);
-        Assert.True(_sampler.Keeps((2 * Second) - 1, 1_000));
-        Assert.False(_sampler.Keeps((2 * Second) - 1, 100));
+        Assert.InRange(_sampler.P99Ticks, 180, 230);
+        Assert.True(_sampler.ShouldKeep((2 * Second) - 1, 1_000));
+        Assert.False(_sampler.ShouldKeep((2 * Second) - 1, 100));
     }
 
     [Fact]
     public void Slow_ones_are_kept_up_to_their_number()
     {
         Run(0, 5_000, _ => 100);
-        var slow = Enumerable.Range(0, 100).Count(i => _sampler.Keeps(Second - 1, 1L << (i / 2)));
+        var slow = Enumerable
+            .Range(0, 100)
+            .Count(i => _sampler.ShouldKeep(Second - 1, 1L << (i / 2)));
 
         Assert.InRange(slow, 1, HistoryLimits.SlowPerSecond + 1);
     }

@@ -271,7 +271,7 @@ public sealed class FunctionBlobTests
         );
         var doomed = await node.Engine.ScanAsync(
             Home,
-            BlobKeys.AllDoomed(),
+            BlobKeys.DeletionMarks(),
             ReadOptions.System,
             default
         );

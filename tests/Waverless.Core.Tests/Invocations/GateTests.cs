@@ -59,7 +59,7 @@ public sealed class GateTests
         var gate = new Gate(1, 10, clock);
         Assert.True(gate.TryEnter());
         var old = gate.EnterAsync(default).AsTask();
-        clock.TryAdvance(clock.Elapsed + Gate.StandingMax + TimeSpan.FromMilliseconds(1));
+        clock.TryAdvance(clock.Elapsed + Gate.LifoThreshold + TimeSpan.FromMilliseconds(1));
         var middle = gate.EnterAsync(default).AsTask();
         var young = gate.EnterAsync(default).AsTask();
 
@@ -95,7 +95,7 @@ public sealed class GateTests
         // First in, first out, as long as the calls have not waited too long.
         await NextAsync(2);
         Assert.Equal(["call 0", "event 0"], order);
-        clock.TryAdvance(clock.Elapsed + Gate.StandingMax + TimeSpan.FromMilliseconds(1));
+        clock.TryAdvance(clock.Elapsed + Gate.LifoThreshold + TimeSpan.FromMilliseconds(1));
         await NextAsync(6);
         Assert.Equal(["call 3", "call 2", "call 1"], order[2..].Where(o => o[0] == 'c'));
         Assert.Equal(["event 1", "event 2", "event 3"], order[2..].Where(o => o[0] == 'e'));

@@ -7,10 +7,10 @@ public sealed class HostTrafficTests
     {
         var traffic = new HostTraffic();
 
-        traffic.Read(100, mayTravel: true);
+        traffic.RecordRead(100, mayTravel: true);
         Assert.Equal((0, 100), (traffic.RoundTrips, traffic.BytesRead));
 
-        traffic.Read(100, mayTravel: true);
+        traffic.RecordRead(100, mayTravel: true);
         Assert.Equal((1, 200), (traffic.RoundTrips, traffic.BytesRead));
     }
 
@@ -19,8 +19,8 @@ public sealed class HostTrafficTests
     {
         var traffic = new HostTraffic();
 
-        traffic.Read(0, mayTravel: false);
-        traffic.Read(100, mayTravel: true);
+        traffic.RecordRead(0, mayTravel: false);
+        traffic.RecordRead(100, mayTravel: true);
 
         Assert.Equal((2, 100), (traffic.RoundTrips, traffic.BytesRead));
     }

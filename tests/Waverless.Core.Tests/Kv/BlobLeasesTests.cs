@@ -22,15 +22,15 @@ public sealed class BlobLeasesTests : IDisposable
         Assert.True(_leases.Renew(P, "b"));
         for (var i = 0; i < 4; i++)
         {
-            _time.Advance(BlobLeases.Lease * 0.9);
-            Assert.True(_leases.Holds("b"));
+            _time.Advance(BlobLeases.LeaseDuration * 0.9);
+            Assert.True(_leases.HasLease("b"));
             Assert.True(_leases.Renew(P, "b"));
         }
 
-        Assert.False(_leases.Holds("a"));
+        Assert.False(_leases.HasLease("a"));
         Assert.Equal([P], _ended);
-        _time.Advance(2 * BlobLeases.Lease);
-        Assert.False(_leases.Holds("b"));
+        _time.Advance(2 * BlobLeases.LeaseDuration);
+        Assert.False(_leases.HasLease("b"));
         Assert.Equal([P, P], _ended);
     }
 
@@ -39,8 +39,8 @@ public sealed class BlobLeasesTests : IDisposable
     {
         _leases.Renew(P, "a");
         _leases.End("a");
-        Assert.False(_leases.Holds("a"));
-        _time.Advance(3 * BlobLeases.Lease);
+        Assert.False(_leases.HasLease("a"));
+        _time.Advance(3 * BlobLeases.LeaseDuration);
         Assert.Empty(_ended);
     }
 

@@ -213,7 +213,7 @@ public sealed class CommitCodecTests
             15 => commit => commit.Expire(key, number, position.DueMs, KeyArea.Data),
             16 => commit => commit.RequireRevision(key, number, KeyArea.System),
             17 => commit => commit.Delete(key, KeyArea.System),
-            21 => commit => commit.DeferredMax(new(ordinal, ordinal), isReserve: key.Length > 9),
+            21 => commit => commit.LimitDeferred(new(ordinal, ordinal), isReserve: key.Length > 9),
             22 => commit => commit.RequireEvent(value, state, position),
             18 => commit =>
                 commit.AddEventOnce(Once(key, number, value), peer, value, state, 5, 64, record),

@@ -138,7 +138,11 @@ public sealed class KvBoundTests
         );
 
         // The thread that fills the buffer commits it. A few more events may end before that.
-        Assert.InRange(largest, CompletionBuffer.FlushAt / 2, 2 * CompletionBuffer.FlushAt);
+        Assert.InRange(
+            largest,
+            CompletionBuffer.FlushThreshold / 2,
+            2 * CompletionBuffer.FlushThreshold
+        );
     }
 
     private void Tell(Func<IKvStore, Task> story) => Tell((_, store) => story(store));

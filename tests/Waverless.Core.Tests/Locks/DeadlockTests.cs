@@ -261,9 +261,9 @@ public sealed class DeadlockTests
                 {
                     var answer = call.CallAsync($"{shop}/b");
                     await sim.Loop.DelayAsync(1);
-                    texts.Add(call.Invocation.BlockedText);
+                    texts.Add(call.Invocation.WaitReasonText);
                     await answer;
-                    texts.Add(call.Invocation.BlockedText);
+                    texts.Add(call.Invocation.WaitReasonText);
                     return await answer;
                 }
             );
@@ -308,7 +308,7 @@ public sealed class DeadlockTests
         var began = _sim.Time.GetTimestamp();
         var answer = await node.CallAsync(function);
         var took = _sim.Time.GetElapsedTime(began);
-        Assert.InRange(took, TimeSpan.Zero, 3 * DeadlockDetector.LookInterval);
+        Assert.InRange(took, TimeSpan.Zero, 3 * DeadlockDetector.CheckInterval);
         return answer;
     }
 

@@ -37,11 +37,11 @@ public sealed class LockTableTests
         var reader = Request(LockMode.Read);
         var writer = Request(LockMode.Write);
         var later = Request(LockMode.Read);
-        Assert.True(reader.Turn.IsCompleted);
-        Assert.False(later.Turn.IsCompleted);
+        Assert.True(reader.Granted.IsCompleted);
+        Assert.False(later.Granted.IsCompleted);
 
         _table.Release(writer);
-        Assert.True(later.Turn.IsCompletedSuccessfully);
+        Assert.True(later.Granted.IsCompletedSuccessfully);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class LockTableTests
     {
         Request(LockMode.Write);
         var other = new LockName(new PartitionId("app", 1), "k");
-        Assert.True(_table.Request(other, LockMode.Write)!.Turn.IsCompleted);
+        Assert.True(_table.Request(other, LockMode.Write)!.Granted.IsCompleted);
     }
 
     [Fact]
@@ -58,10 +58,10 @@ public sealed class LockTableTests
         Request(LockMode.Write);
         var waiter = Request(LockMode.Write);
         waiter.RemoteChain = [new InvocationRef(1, 2, "app/f")];
-        Request(LockMode.Write).GiveUp();
+        Request(LockMode.Write).Cancel();
         Assert.Equal(waiter.Number, Assert.Single(_table.Waits(bootId: 1, max: 10)).Number);
 
-        waiter.GiveUp();
+        waiter.Cancel();
         Assert.Empty(_table.Waits(bootId: 1, max: 10));
     }
 

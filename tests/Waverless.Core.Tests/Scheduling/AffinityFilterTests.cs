@@ -127,7 +127,7 @@ public sealed class AffinityFilterTests
 
         var choice = Filter(affinity).Apply(Clusters.Of(4));
 
-        Assert.False(choice.IsAny);
+        Assert.False(choice.HasNodes);
         Assert.Equal(
             $"'app/function' needs {asked}; none of the 4 available workers matches.",
             choice.Reason
@@ -143,7 +143,7 @@ public sealed class AffinityFilterTests
     )
     {
         var choice = new AffinityFilter(function ?? Function, affinity).Apply(cluster);
-        Assert.True(choice.IsAny);
+        Assert.True(choice.HasNodes);
         return [.. choice.Cluster.Nodes.Select(node => node.Id.Value)];
     }
 }

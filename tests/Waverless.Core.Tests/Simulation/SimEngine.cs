@@ -31,8 +31,8 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
 
     public long NewestMs(PartitionId partition) => ((IStoreTimes)_inner).NewestMs(partition);
 
-    public AheadTimes? FindAhead(PartitionId partition, long momentMs) =>
-        ((IStoreTimes)_inner).FindAhead(partition, momentMs);
+    public FutureTimes? FindFutureTimes(PartitionId partition, long momentMs) =>
+        ((IStoreTimes)_inner).FindFutureTimes(partition, momentMs);
 
     /// <summary>Number of successful commits.</summary>
     public int Commits { get; private set; }

@@ -53,7 +53,7 @@ public sealed class RealThreadsTransactionTests
         );
 
         Assert.Equal($"{Calls}", await node.Node.Store("app").GetTextAsync("sum"));
-        Assert.True(node.Node.Runner.Turns.AreFree);
+        Assert.True(node.Node.Runner.Turns.IsEmpty);
         Assert.True(runs >= Calls);
     }
 

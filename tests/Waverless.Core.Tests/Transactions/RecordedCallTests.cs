@@ -213,7 +213,7 @@ public sealed class RecordedCallTests
                 call =>
                 {
                     _called.Add(call.Text);
-                    var length = call.Text == "long" ? TransactionLimits.AnswerBytesMax + 1 : 1;
+                    var length = call.Text == "long" ? TransactionLimits.ResultBytesMax + 1 : 1;
                     return new(
                         fails
                             ? InvocationResult.Fail(InvocationStatus.Failed, "not yet")
@@ -350,9 +350,9 @@ public sealed class RecordedCallTests
         var read = RecordedCall.Decode(call.Encode());
 
         Assert.Equal(hash, read!.Hash);
-        Assert.Equal("body", read.Answer!.Value.Text);
-        Assert.Equal(type, read.Answer.Value.ContentType);
-        Assert.Null(RecordedCall.Decode((call with { Answer = null }).Encode())!.Answer);
+        Assert.Equal("body", read.Result!.Value.Text);
+        Assert.Equal(type, read.Result.Value.ContentType);
+        Assert.Null(RecordedCall.Decode((call with { Result = null }).Encode())!.Result);
     }
 
     [Fact]

@@ -17,39 +17,39 @@ public sealed class FindingTests
         string runs,
         string? built,
         string standing
-    ) => Check(MachineChecks.Runtime(Version.Parse(runs), built), standing);
+    ) => Check(MachineChecks.CheckRuntime(Version.Parse(runs), built), standing);
 
     [Theory]
     [InlineData(50, "Ok")]
     [InlineData(4, "Warning")]
     public void Little_room_on_the_disk_is_told(long free, string standing) =>
-        Check(MachineChecks.Space(free, 100), standing);
+        Check(MachineChecks.CheckDiskSpace(free, 100), standing);
 
     [Theory]
     [InlineData(1, "Ok")]
     [InlineData(30, "Warning")]
     public void A_slow_disk_is_told(int ms, string standing) =>
-        Check(MachineChecks.Flushed(TimeSpan.FromMilliseconds(ms)), standing);
+        Check(MachineChecks.CheckFlushTime(TimeSpan.FromMilliseconds(ms)), standing);
 
     [Theory]
     [InlineData(100, "Ok")]
     [InlineData(10, "Warning")]
     [InlineData(-1, "Problem")]
     public void A_certificate_is_to_be_renewed_in_time(int days, string standing) =>
-        Check(NodeChecks.Certificate(Now.AddDays(days), Now), standing);
+        Check(NodeChecks.CheckCertificate(Now.AddDays(days), Now), standing);
 
     [Fact]
     public async Task A_node_looks_for_CRIU_where_checkpoints_do()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory());
-        var findings = node.Services.GetRequiredService<MachineChecks>().Find();
-        Assert.Contains(MachineChecks.Criu(), findings);
+        var findings = node.Services.GetRequiredService<MachineChecks>().RunAll();
+        Assert.Contains(MachineChecks.CheckCriu(), findings);
     }
 
     private static void Check(Finding finding, string standing)
     {
-        Assert.Equal(standing, finding.Standing.ToString());
+        Assert.Equal(standing, finding.Status.ToString());
         Assert.Equal(standing == "Ok", finding.Fix is null);
-        Assert.Equal(standing == "Ok", finding.Means is null);
+        Assert.Equal(standing == "Ok", finding.Impact is null);
     }
 }

@@ -37,7 +37,7 @@ public sealed class GuestThreadsStressTests
         {
             if (random.Next(3) == 0)
             {
-                threads.Anticipate();
+                threads.ExpectWork();
             }
 
             load.Queue(random.Next(3));
@@ -66,7 +66,7 @@ public sealed class GuestThreadsStressTests
                 {
                     if (i % 3 == 0)
                     {
-                        threads.Anticipate();
+                        threads.ExpectWork();
                     }
 
                     load.Queue(@case.Waits[i]);

@@ -11,7 +11,7 @@ public sealed class LookoutTests
     public async Task A_lookout_takes_the_next_work_without_being_woken_again()
     {
         using var threads = await ParkedAsync(permits: 2, parked: 1, TimeSpan.FromMinutes(1));
-        threads.Anticipate();
+        threads.ExpectWork();
         Assert.Equal(1, Volatile.Read(ref _wakeUps));
         await RunAsync(threads);
         Assert.Equal(1, Volatile.Read(ref _wakeUps));
@@ -22,8 +22,8 @@ public sealed class LookoutTests
     public async Task One_looks_out_at_a_time()
     {
         using var threads = await ParkedAsync(permits: 4, parked: 2, TimeSpan.FromMinutes(1));
-        threads.Anticipate();
-        threads.Anticipate();
+        threads.ExpectWork();
+        threads.ExpectWork();
         Assert.Equal(1, threads.ActiveCount);
     }
 
@@ -31,7 +31,7 @@ public sealed class LookoutTests
     public async Task Without_work_its_permit_comes_back()
     {
         using var threads = await ParkedAsync(permits: 1, parked: 1, TimeSpan.Zero);
-        threads.Anticipate();
+        threads.ExpectWork();
         SpinWait.SpinUntil(() => threads.ActiveCount == 0);
         await RunAsync(threads);
     }
@@ -54,7 +54,7 @@ public sealed class LookoutTests
         waiting.Wait();
         await RunAsync(threads);
         SpinWait.SpinUntil(() => threads.ActiveCount == 0);
-        threads.Anticipate();
+        threads.ExpectWork();
         Assert.Equal(1, threads.ActiveCount);
         isOver.Set();
         await waiter.Task;
@@ -64,7 +64,7 @@ public sealed class LookoutTests
     public void Nobody_is_started_to_look_out()
     {
         using var threads = new GuestThreads(4, 2);
-        threads.Anticipate();
+        threads.ExpectWork();
         Assert.Equal(0, threads.ThreadCount);
     }
 
@@ -73,7 +73,7 @@ public sealed class LookoutTests
     {
         var threads = new GuestThreads(8, permits)
         {
-            LookoutTime = lookoutTime,
+            SpinDuration = lookoutTime,
             Waking = () => Interlocked.Increment(ref _wakeUps),
         };
         using var allRun = new Barrier(parked);

@@ -60,7 +60,7 @@ public sealed class TurnsTests
             Assert.True(threads.TryQueue(work));
             while (turnsLeft > 0 && !work.Task.IsCompleted)
             {
-                threads.TakeTurns();
+                threads.Yield();
                 turnsLeft--;
             }
 
@@ -94,7 +94,7 @@ public sealed class TurnsTests
     {
         while (!Volatile.Read(ref stop))
         {
-            threads.TakeTurns();
+            threads.Yield();
         }
 
         return (true, true);
@@ -104,7 +104,7 @@ public sealed class TurnsTests
     {
         for (var i = 0; i < 1_000; i++)
         {
-            threads.TakeTurns();
+            threads.Yield();
             turns++;
         }
 

@@ -25,7 +25,7 @@ public sealed class IdleCourseTests
             time.Advance(TimeSpan.FromSeconds(RunLimits.StepSeconds));
         }
 
-        var course = node.Node.Runs.Course(start, inLongSteps: false);
+        var course = node.Node.Runs.GetTimeSeries(start, inLongSteps: false);
         Assert.Equal(Steps, course.Count);
         Assert.All(course, step => Assert.NotEqual(0, step.Process.MemoryBytes));
     }

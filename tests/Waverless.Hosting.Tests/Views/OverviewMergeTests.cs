@@ -25,11 +25,11 @@ public sealed class OverviewMergeTests
     public void Of_very_many_things_to_look_at_errors_come_first()
     {
         var many = Enumerable
-            .Range(0, 2 * OverviewMerge.AttentionMax)
+            .Range(0, 2 * OverviewMerge.AlertsMax)
             .Select(i => Concern("dead_letters", $"app{i}", 1));
         var merged = Merge(Answer(1, "1.0", [.. many, Concern("failing", "last", 1, "error")]));
         var concerns = merged.GetProperty("attention").EnumerateArray().ToList();
-        Assert.Equal(OverviewMerge.AttentionMax, concerns.Count);
+        Assert.Equal(OverviewMerge.AlertsMax, concerns.Count);
         Assert.Equal("failing", CodeOf(concerns[0]));
     }
 
@@ -37,7 +37,7 @@ public sealed class OverviewMergeTests
     public void A_lost_disk_comes_before_the_functions_that_fail_because_of_it()
     {
         var failing = Enumerable
-            .Range(0, OverviewMerge.AttentionMax)
+            .Range(0, OverviewMerge.AlertsMax)
             .Select(i =>
                 $$"""
                     {"severity":"error","code":"failing","text":"x",
@@ -83,7 +83,7 @@ public sealed class OverviewMergeTests
     private static JsonElement Merge(params (NodeId, JsonElement)[] answers)
     {
         var merge = new OverviewMerge(null, TimeProvider.System);
-        var merged = ViewAnswer.Of(json => merge.Write(answers, ViewQuery.Empty, json));
+        var merged = ViewResponse.Of(json => merge.Write(answers, ViewQuery.Empty, json));
         return JsonDocument.Parse(merged.Json).RootElement;
     }
 }

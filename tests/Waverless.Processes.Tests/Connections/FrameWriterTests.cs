@@ -22,14 +22,14 @@ public sealed class FrameWriterTests : IDisposable
     [Fact]
     public async Task They_go_out_when_all_who_were_expected_have_come()
     {
-        _writer.Expect();
-        _writer.Expect();
+        _writer.ExpectWriter();
+        _writer.ExpectWriter();
         _writer.Write(Ping(1), isOneOfMany: true);
-        _writer.Came();
+        _writer.OnWriterResumed();
         _writer.Write(Ping(2), isOneOfMany: true);
         Assert.Equal(0, _far.Available);
 
-        _writer.Came();
+        _writer.OnWriterResumed();
 
         Assert.Equal(1UL, await NextAsync());
         Assert.Equal(2UL, (_reader.Take() ?? throw new InvalidDataException("It came alone.")).Id);
@@ -38,7 +38,7 @@ public sealed class FrameWriterTests : IDisposable
     [Fact]
     public async Task One_that_is_not_of_many_takes_them_along()
     {
-        _writer.Expect();
+        _writer.ExpectWriter();
         _writer.Write(Ping(1), isOneOfMany: true);
         _writer.Write(Ping(2));
         Assert.Equal(1UL, await NextAsync());
@@ -48,7 +48,7 @@ public sealed class FrameWriterTests : IDisposable
     [Fact]
     public async Task Flushing_waits_for_nobody()
     {
-        _writer.Expect();
+        _writer.ExpectWriter();
         _writer.Write(Ping(1), isOneOfMany: true);
         await _writer.FlushAsync();
         Assert.True(_far.Available > 0);
@@ -71,16 +71,16 @@ public sealed class FrameWriterTests : IDisposable
         {
             for (var frame = 0; frame < Frames; frame++)
             {
-                _writer.Expect();
+                _writer.ExpectWriter();
                 if (frame % 3 == 0)
                 {
-                    _writer.Came();
+                    _writer.OnWriterResumed();
                     _writer.Write(Ping(1), isOneOfMany: true);
                 }
                 else
                 {
                     _writer.Write(Ping(1), isOneOfMany: true);
-                    _writer.Came();
+                    _writer.OnWriterResumed();
                 }
             }
         }

@@ -14,6 +14,6 @@ public sealed class ProcessConnectionTests
 
         connection.End(running);
 
-        Assert.True(connection.Idle < TimeSpan.FromSeconds(1));
+        Assert.True(connection.IdleDuration < TimeSpan.FromSeconds(1));
     }
 }

@@ -20,9 +20,9 @@ public sealed class ExchangeRunTests
         var process = SleepingProcess.Behind(connection);
         using var run = new ExchangeRun(Call(), TimeProvider.System, ct);
 
-        await run.AskAsync(new Answered(), process, new TestHost());
+        await run.ForwardAsync(new Answered(), process, new TestHost());
 
-        Assert.True(connection.HasAnswered);
+        Assert.True(connection.HasCompletedCall);
         process.Kill();
     }
 
@@ -40,7 +40,7 @@ public sealed class ExchangeRunTests
             Trigger = TriggerKind.Http,
             Payload = default,
             Deadline = deadline,
-            AnswerBy = deadline,
+            ResponseDeadline = deadline,
         };
     }
 

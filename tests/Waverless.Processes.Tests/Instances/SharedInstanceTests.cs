@@ -60,9 +60,9 @@ public sealed class SharedInstanceTests
             return SleepingProcess.Behind(new RecordingChannel().Connect());
         }
 
-        public bool Wants(ProcessInstance idle) => IsCurious && !IsLearning.Task.IsCompleted;
+        public bool CanOptimize(ProcessInstance idle) => IsCurious && !IsLearning.Task.IsCompleted;
 
-        public async Task<ProcessInstance> LearnAsync(ProcessInstance idle, CancellationToken ct)
+        public async Task<ProcessInstance> OptimizeAsync(ProcessInstance idle, CancellationToken ct)
         {
             IsLearning.SetResult();
             await HasLearned.Task.WaitAsync(ct);

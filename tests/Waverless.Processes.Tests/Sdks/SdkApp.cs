@@ -66,7 +66,7 @@ public abstract class SdkApp(string tool) : IAsyncLifetime
             ["PATH"] = Environment.GetEnvironmentVariable("PATH")!,
             ["HOME"] = _folder,
         };
-        var folder = new AppFolder(Path.Combine(_folder, "alone")).Provide(package);
+        var folder = new AppFolder(Path.Combine(_folder, "alone")).Acquire(package);
         var command = ArtifactCommand.Of(package)!;
         var program = command.Find(folder, variables["PATH"])!;
         var plan = new StartPlan("tested", folder, program, command.Arguments, variables);

@@ -32,9 +32,9 @@ internal sealed class RecordingChannel : IFrameChannel
         return true;
     }
 
-    public void Expect() { }
+    public void ExpectWriter() { }
 
-    public void Came() { }
+    public void OnWriterResumed() { }
 
     public Task FlushAsync() => Task.CompletedTask;
 

@@ -59,9 +59,9 @@ public sealed class LateStatementTests
     {
         public List<string> Records { get; } = [];
 
-        public void Record(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
             Records.Add($"{Encoding.UTF8.GetString(key)}: {Encoding.UTF8.GetString(value)}");
 
-        public void Entry(ReadOnlySpan<byte> records) { }
+        public void AddEntry(ReadOnlySpan<byte> records) { }
     }
 }

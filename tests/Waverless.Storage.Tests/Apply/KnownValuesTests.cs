@@ -7,7 +7,7 @@ public sealed class KnownValuesTests
     [Fact]
     public void Changes_replace_known_headers_only()
     {
-        var known = new KnownValues();
+        var known = new ValueHeaderCache();
         known.Add("put"u8, new OldValue(1, 0, 5));
         known.Add("until"u8, null);
         known.Add("deleted"u8, new OldValue(1, 0, 5));
@@ -31,13 +31,13 @@ public sealed class KnownValuesTests
     [Fact]
     public void Beyond_the_bound_all_keys_are_replaced()
     {
-        var known = new KnownValues();
-        for (var key = 0; key < KnownValues.KeysMax; key++)
+        var known = new ValueHeaderCache();
+        for (var key = 0; key < ValueHeaderCache.KeysMax; key++)
         {
             known.Add(BitConverter.GetBytes(key), null);
         }
 
-        Assert.Equal(KnownValues.KeysMax, known.Count);
+        Assert.Equal(ValueHeaderCache.KeysMax, known.Count);
         known.Add("one more"u8, null);
         Assert.Equal(1, known.Count);
     }

@@ -52,7 +52,7 @@ public sealed class PartitionStateTests
                 Keyspace = _keyspace,
                 Limits = new StorageLimits { ChangeLogCommitsMax = kept },
                 Listener = new RecordingListener(),
-                Life = new StoreIdentity(1, Guid.Empty, IsNew: true),
+                Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
                 Time = TimeProvider.System,
                 Sync = false,
                 Background = static work => work(),

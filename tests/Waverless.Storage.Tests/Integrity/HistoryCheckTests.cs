@@ -24,14 +24,14 @@ public sealed class HistoryCheckTests
         }
 
         BinaryPrimitives.WriteUInt64BigEndian(number, 1);
-        check.Commit(number, changes.Encoded);
+        check.CheckCommit(number, changes.Encoded);
 
         // The store is empty, so each compared key is a defect. Keys that are already tracked are
         // compared even above the limit.
         changes.Begin(0);
         changes.Delete([0, 0, 0, 0]);
         BinaryPrimitives.WriteUInt64BigEndian(number, 2);
-        check.Commit(number, changes.Encoded);
+        check.CheckCommit(number, changes.Encoded);
         check.End();
 
         Assert.Equal(HistoryCheck.ComparedKeysMax - 1, defects.Count);

@@ -177,7 +177,7 @@ public sealed class IntegrityTests
                 Limits = new StorageLimits(),
                 Listener = new RecordingListener(),
                 Time = TimeProvider.System,
-                Life = new StoreIdentity(1, Guid.Empty, IsNew: true),
+                Identity = new StoreIdentity(1, Guid.Empty, IsNew: true),
                 Sync = false,
                 Background = static work => work(),
             }

@@ -11,7 +11,7 @@ public sealed class DiskGuardTests
         var guard = new DiskGuard(1_000_000, Free);
         for (var written = 0; written < 4_000_000; written += 1_000)
         {
-            Assert.Null(guard.Refuse(1_000));
+            Assert.Null(guard.CheckWrite(1_000));
         }
 
         Assert.InRange(_looks, 2, 5);
@@ -22,13 +22,13 @@ public sealed class DiskGuardTests
     {
         var guard = new DiskGuard(1_000_000, Free);
         _free = 1_000_500;
-        Assert.Null(guard.Refuse(400));
-        Assert.Contains("the disk is full: 1000500 bytes", guard.Refuse(501), Ordinal);
-        Assert.NotNull(guard.Refuse(501));
-        Assert.Null(guard.Refuse(400));
+        Assert.Null(guard.CheckWrite(400));
+        Assert.Contains("the disk is full: 1000500 bytes", guard.CheckWrite(501), Ordinal);
+        Assert.NotNull(guard.CheckWrite(501));
+        Assert.Null(guard.CheckWrite(400));
 
         _free = 2_000_000;
-        Assert.Null(guard.Refuse(501));
+        Assert.Null(guard.CheckWrite(501));
         Assert.Equal(5, _looks);
     }
 
@@ -36,10 +36,10 @@ public sealed class DiskGuardTests
     public void Without_a_reserve_or_when_nobody_tells_everything_is_taken()
     {
         _free = 0;
-        Assert.Null(new DiskGuard(0, Free).Refuse(1_000));
+        Assert.Null(new DiskGuard(0, Free).CheckWrite(1_000));
         Assert.Equal(0, _looks);
         _free = null;
-        Assert.Null(new DiskGuard(1_000_000, Free).Refuse(int.MaxValue));
+        Assert.Null(new DiskGuard(1_000_000, Free).CheckWrite(int.MaxValue));
     }
 
     private const StringComparison Ordinal = StringComparison.Ordinal;

@@ -45,7 +45,7 @@ internal sealed class LoadedPartition
         made._log.Batches.Clear();
         await CommitAsync(engine, static commit => commit.Put(Key(0), "new"u8));
         await CommitAsync(engine, static commit => commit.Delete(Key(Values - 1)));
-        var last = ((IPartitionTransfer)engine).LastOf(Id);
+        var last = ((IPartitionTransfer)engine).LastRevisionOf(Id);
         made.Head = new LogHead(Id, 1, 1, last.Incarnation, last.Number);
         return made;
     }
@@ -64,7 +64,7 @@ internal sealed class LoadedPartition
     {
         foreach (var record in _records.Skip(from).Take(count))
         {
-            reader.Record(record.Key.Span, record.Value!.Value.Span);
+            reader.AddRecord(record.Key.Span, record.Value!.Value.Span);
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class LoadedPartition
 
     /// <summary>Reads the entries of the log.</summary>
     public void ReadEntries(ILogReader reader) =>
-        _log.Batches.ForEach(batch => reader.Entry(batch));
+        _log.Batches.ForEach(batch => reader.AddEntry(batch));
 
     /// <summary>Checks that an engine has loaded the partition.</summary>
     public static async Task AssertLoadedAsync(IStorageEngine engine)

@@ -78,7 +78,7 @@ public sealed class PartitionLoadTests : IDisposable
                 partition.ReadRecords(reader, count: records);
                 if (hasEntry)
                 {
-                    reader.Entry(new Keyspaces.RecordBatch().Encoded);
+                    reader.AddEntry(new Keyspaces.RecordBatch().Encoded);
                 }
 
                 throw new StorageException(StorageError.Unavailable, "connection lost");

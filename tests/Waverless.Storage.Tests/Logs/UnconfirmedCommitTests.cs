@@ -174,7 +174,7 @@ public sealed class UnconfirmedCommitTests : IAsyncDisposable
             {
                 Log = _log,
                 CheckpointEntries = checkpointEntries,
-                Lost = (partition, _) => _lost.Add(partition),
+                OnLost = (partition, _) => _lost.Add(partition),
             }
         );
         await _engine.OpenAsync(_listener, TimeProvider.System, Ct);

@@ -61,7 +61,13 @@ public sealed class DevelopmentClusterTests : IDisposable
         var one = first.Issue("dev", new(1));
         var two = again.Issue("dev", new(2));
         var now = DateTimeOffset.UtcNow;
-        var name = CertificateCheck.Accept(two.Certificate, one, isServer: true, now, out var why);
+        var name = CertificateCheck.Validate(
+            two.Certificate,
+            one,
+            isServer: true,
+            now,
+            out var why
+        );
         Assert.Equal((2u, ""), (name?.Node.Value, why));
     }
 

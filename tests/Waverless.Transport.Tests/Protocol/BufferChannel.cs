@@ -13,7 +13,7 @@ internal sealed class BufferChannel(byte[] arriving, int pieceMax) : WireChannel
 
     public override NodeId Peer => new(1);
 
-    public override bool EndsByItself => true;
+    public override bool CanHalfClose => true;
 
     public override ValueTask<int> ReadAsync(Memory<byte> into, CancellationToken ct)
     {

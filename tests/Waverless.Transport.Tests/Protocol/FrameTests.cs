@@ -154,6 +154,6 @@ public sealed class FrameTests
             Frames.Add((frame.Type, frame.Header.ToArray(), frame.Body.ToArray()));
         }
 
-        public ValueTask OnPauseAsync() => ValueTask.CompletedTask;
+        public ValueTask OnIdleAsync() => ValueTask.CompletedTask;
     }
 }

@@ -72,7 +72,7 @@ public sealed class GuestOutputTests
         output.SetResult("x"u8);
         output.Clear();
         Assert.True(output.TakeResult().IsEmpty);
-        Assert.Equal("", output.Words);
+        Assert.Equal("", output.ResultExcerpt);
     }
 
     [Fact]

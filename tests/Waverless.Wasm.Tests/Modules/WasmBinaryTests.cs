@@ -14,7 +14,7 @@ public sealed class WasmBinaryTests
     [InlineData("0061736D02000000", "version is 02000000; expected 01000000")]
     public void Only_the_header_of_a_core_module_passes(string bytes, string? expected)
     {
-        var refusal = WasmBinary.Refuse(Convert.FromHexString(bytes));
+        var refusal = WasmBinary.Validate(Convert.FromHexString(bytes));
         Assert.Equal(expected is null, refusal is null);
         Assert.Contains(expected ?? "", refusal ?? "", StringComparison.Ordinal);
     }
@@ -26,7 +26,7 @@ public sealed class WasmBinaryTests
             .Sample(bytes =>
             {
                 var isModule = bytes.AsSpan().StartsWith("\0asm\u0001\0\0\0"u8);
-                Assert.Equal(isModule, WasmBinary.Refuse(bytes) is null);
+                Assert.Equal(isModule, WasmBinary.Validate(bytes) is null);
             });
     }
 }

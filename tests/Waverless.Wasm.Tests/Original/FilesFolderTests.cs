@@ -38,7 +38,7 @@ public sealed class FilesFolderTests : IDisposable
                 chosen =>
                 {
                     var name = string.Concat(chosen.Select(index => pieces[index]));
-                    if (FilesFolder.Refuse(Encoding.UTF8.GetBytes(name)) is not null)
+                    if (FilesFolder.ValidateName(Encoding.UTF8.GetBytes(name)) is not null)
                     {
                         return;
                     }

@@ -15,7 +15,8 @@ internal sealed class AuditRecorder(Func<AuditLog> log)
     /// Sets the target of a request for the audit log. By default, the target is the request's
     /// path.
     /// </summary>
-    public static void Name(HttpContext context, string target) => context.Items[Target] = target;
+    public static void SetTarget(HttpContext context, string target) =>
+        context.Items[Target] = target;
 
     public async Task RunAsync(HttpContext context, RequestDelegate endpoint, Caller caller)
     {
@@ -34,16 +35,16 @@ internal sealed class AuditRecorder(Func<AuditLog> log)
                     new AuditEntry(
                         caller.Name,
                         context.Connection.RemoteIpAddress?.ToString() ?? "",
-                        $"{request.Method} {ShortOf(route ?? request.Path)}",
+                        $"{request.Method} {TrimApiRoot(route ?? request.Path)}",
                         context.Items[Target] as string
-                            ?? ShortOf(request.Path) + request.QueryString.Value,
+                            ?? TrimApiRoot(request.Path) + request.QueryString.Value,
                         status
                     )
                 );
         }
     }
 
-    private static string ShortOf(string path) =>
+    private static string TrimApiRoot(string path) =>
         path.StartsWith(ApiPath.Root, StringComparison.Ordinal)
             ? path[ApiPath.Root.Length..]
             : path;

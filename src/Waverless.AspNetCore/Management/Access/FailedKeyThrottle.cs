@@ -36,8 +36,8 @@ internal sealed class FailedKeyThrottle(TimeProvider time)
     {
         lock (_lock)
         {
-            Turn();
-            var place = PlaceOf(address);
+            AdvanceWindow();
+            var place = BucketOf(address);
             var count = _counts.GetValueOrDefault(place);
             if (count >= PerMinuteMax)
             {
@@ -55,7 +55,7 @@ internal sealed class FailedKeyThrottle(TimeProvider time)
         }
     }
 
-    private void Turn()
+    private void AdvanceWindow()
     {
         var minute = time.GetUtcNow().ToUnixTimeSeconds() / 60;
         if (minute != _minute)
@@ -65,7 +65,7 @@ internal sealed class FailedKeyThrottle(TimeProvider time)
         }
     }
 
-    private IPAddress PlaceOf(IPAddress? address)
+    private IPAddress BucketOf(IPAddress? address)
     {
         var place = address is null ? IPAddress.None : NetworkOf(address);
         return _counts.Count < AddressesMax || _counts.ContainsKey(place) ? place : IPAddress.None;

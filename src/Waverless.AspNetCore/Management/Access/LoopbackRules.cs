@@ -26,7 +26,7 @@ internal static class LoopbackRules
     ];
 
     /// <summary>Returns the reason to refuse a request. Null if the request is allowed.</summary>
-    public static Problem? Refuse(HttpRequest request)
+    public static Problem? FindProblem(HttpRequest request)
     {
         var site = request.Headers["Sec-Fetch-Site"].ToString();
         if (site is not ("" or "same-origin" or "none"))
@@ -35,7 +35,7 @@ internal static class LoopbackRules
         }
 
         var origin = request.Headers.Origin.ToString();
-        return origin.Length == 0 || IsSame(origin, request)
+        return origin.Length == 0 || IsSameOrigin(origin, request)
             ? null
             : CrossSite($"Origin is '{origin}'; expected {request.Scheme}://{request.Host.Value}.");
     }
@@ -44,7 +44,7 @@ internal static class LoopbackRules
     /// Returns an error if a signed-in user's request comes from another site, otherwise null. A
     /// page of another site can make the browser send requests with the user's cookies.
     /// </summary>
-    public static Problem? RefuseSite(HttpRequest request)
+    public static Problem? FindSiteProblem(HttpRequest request)
     {
         var site = request.Headers["Sec-Fetch-Site"].ToString();
         if (site.Length > 0)
@@ -80,7 +80,7 @@ internal static class LoopbackRules
     public static Problem NoKey(HttpRequest request, string what, bool evenHere) =>
         !evenHere && IsDirect(request)
             ? new Problem(
-                StatusTable.HostRefused,
+                StatusTable.HostRejected,
                 $"The Host header names '{request.Host.Host}'; "
                     + "expected localhost or an address of this machine."
             )
@@ -115,16 +115,16 @@ internal static class LoopbackRules
     private static bool IsDirect(HttpRequest request) =>
         (request.HttpContext.Connection.RemoteIpAddress is not { } remote || IsLoopback(remote))
         && !HttpProtocol.IsHttp10(request.Protocol)
-        && !request.Headers.Keys.Any(IsOfProxy);
+        && !request.Headers.Keys.Any(IsProxyHeader);
 
-    private static bool IsOfProxy(string header) =>
+    private static bool IsProxyHeader(string header) =>
         ProxyHeaders.Contains(header, StringComparer.OrdinalIgnoreCase)
         || Array.Exists(
             ProxyPrefixes,
             prefix => header.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
         );
 
-    private static bool IsSame(string origin, HttpRequest request) =>
+    private static bool IsSameOrigin(string origin, HttpRequest request) =>
         string.Equals(
             origin,
             $"{request.Scheme}://{request.Host.Value}",

@@ -16,8 +16,8 @@ internal sealed class ManagementGuard(
 )
 {
     private readonly ApiKeys _keys = new(options.ApiKeys, options.Keys);
-    private readonly FailedKeyThrottle _wrong = new(time ?? TimeProvider.System);
-    private readonly RefusalLog _refusals = new(logger, time ?? TimeProvider.System);
+    private readonly FailedKeyThrottle _throttle = new(time ?? TimeProvider.System);
+    private readonly RejectionLog _rejections = new(logger, time ?? TimeProvider.System);
     private readonly bool _keyOnLoopback = options.RequireApiKeyOnLoopback;
 
     /// <summary>Records requests that change something. Null if there is no audit log.</summary>
@@ -40,14 +40,14 @@ internal sealed class ManagementGuard(
         Guard(
             (context, caller) =>
             {
-                var needed = role ?? NeededFor(context.Request.Method);
+                var needed = role ?? RequiredRole(context.Request.Method);
                 if (caller.Role < needed)
                 {
-                    return RefuseAsync(context, RoleMissing(caller, needed));
+                    return RejectAsync(context, RoleMissing(caller, needed));
                 }
 
                 context.Features.Set(caller);
-                return Audit is { } audit && !IsReading(context.Request.Method)
+                return Audit is { } audit && !IsReadMethod(context.Request.Method)
                     ? audit.RunAsync(context, endpoint, caller)
                     : endpoint(context);
             }
@@ -57,7 +57,7 @@ internal sealed class ManagementGuard(
     /// Protects an endpoint that only returns an error. Requests to the endpoint need no particular
     /// role and are not recorded in the audit log.
     /// </summary>
-    public RequestDelegate Refuse(RequestDelegate endpoint) =>
+    public RequestDelegate ProtectError(RequestDelegate endpoint) =>
         Guard((context, _) => endpoint(context));
 
     private RequestDelegate Guard(Func<HttpContext, Caller, Task> endpoint) =>
@@ -69,7 +69,7 @@ internal sealed class ManagementGuard(
             }
 
             var problem = Identify(context, out var caller);
-            return caller is null ? RefuseAsync(context, problem!) : endpoint(context, caller);
+            return caller is null ? RejectAsync(context, problem!) : endpoint(context, caller);
         };
 
     private async Task SignInAsync(
@@ -79,24 +79,24 @@ internal sealed class ManagementGuard(
     )
     {
         var user = await signIn.FindAsync(context);
-        if (user is not null && LoopbackRules.RefuseSite(context.Request) is { } foreign)
+        if (user is not null && LoopbackRules.FindSiteProblem(context.Request) is { } foreign)
         {
-            await RefuseAsync(context, foreign);
+            await RejectAsync(context, foreign);
             return;
         }
 
-        if (user is null && await SignIn.RefuseAsync(context))
+        if (user is null && await SignIn.TryRejectAsync(context))
         {
             return;
         }
 
         var problem = user is null ? Identify(context, out user) : null;
-        await (user is null ? RefuseAsync(context, problem!) : endpoint(context, user));
+        await (user is null ? RejectAsync(context, problem!) : endpoint(context, user));
     }
 
-    private Task RefuseAsync(HttpContext context, Problem problem)
+    private Task RejectAsync(HttpContext context, Problem problem)
     {
-        _refusals.Add(context, problem.Kind.Code);
+        _rejections.Add(context, problem.Kind.Code);
         if (problem.Kind.Status == StatusCodes.Status401Unauthorized)
         {
             context.Response.Headers.WWWAuthenticate = "Bearer";
@@ -105,26 +105,26 @@ internal sealed class ManagementGuard(
         return ProblemWriter.WriteAsync(context, problem);
     }
 
-    private static ManagementRole NeededFor(string method) =>
-        IsReading(method) ? ManagementRole.View : ManagementRole.Operate;
+    private static ManagementRole RequiredRole(string method) =>
+        IsReadMethod(method) ? ManagementRole.View : ManagementRole.Operate;
 
-    private static bool IsReading(string method) =>
+    private static bool IsReadMethod(string method) =>
         HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
 
     private Problem RoleMissing(Caller caller, ManagementRole needed) =>
         new(
             StatusTable.RoleMissing,
             ReferenceEquals(caller, _loopback)
-                ? $"Requests from this machine without a key have the role '{Word(caller.Role)}', but "
-                    + $"this request needs the role '{Word(needed)}'. Use a key with this role, or set "
+                ? $"Requests from this machine without a key have the role '{RoleName(caller.Role)}', but "
+                    + $"this request needs the role '{RoleName(needed)}'. Use a key with this role, or set "
                     + HttpSettings.NameOf(nameof(WaverlessHttpOptions.LoopbackRole), $"{needed}")
                     + $", or call MapWaverless(options => options.LoopbackRole = "
                     + $"ManagementRole.{needed})."
-                : $"'{caller.Name}' has the role '{Word(caller.Role)}', but this request needs the role "
-                    + $"'{Word(needed)}'."
+                : $"'{caller.Name}' has the role '{RoleName(caller.Role)}', but this request needs the role "
+                    + $"'{RoleName(needed)}'."
         );
 
-    private static string Word(ManagementRole role) => role.ToString().ToLowerInvariant();
+    private static string RoleName(ManagementRole role) => role.ToString().ToLowerInvariant();
 
     private bool HasKey(HttpContext context) =>
         !_keys.IsEmpty && ApiKeys.Of(context.Request) is not null;
@@ -142,7 +142,7 @@ internal sealed class ManagementGuard(
 
         if (LoopbackRules.IsLocal(context.Request) && !_keyOnLoopback)
         {
-            var refusal = LoopbackRules.Refuse(context.Request);
+            var refusal = LoopbackRules.FindProblem(context.Request);
             caller = refusal is null ? _loopback : null;
             return refusal;
         }
@@ -158,11 +158,11 @@ internal sealed class ManagementGuard(
     private Problem? Find(HttpContext context, string key, out Caller? caller)
     {
         var from = context.Connection.RemoteIpAddress;
-        if (!_wrong.TryFind(from, key, _keys, out caller))
+        if (!_throttle.TryFind(from, key, _keys, out caller))
         {
             context.Response.Headers.RetryAfter = "60";
             return new Problem(
-                StatusTable.KeysGuessed,
+                StatusTable.TooManyWrongKeys,
                 $"More than {FailedKeyThrottle.PerMinuteMax} wrong keys came from {from} within a minute. "
                     + "Try again in a minute."
             );

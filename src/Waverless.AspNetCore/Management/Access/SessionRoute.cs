@@ -13,19 +13,19 @@ internal sealed class SessionRoute(NodeAccess node)
     private static readonly string[] Get = [HttpMethods.Get];
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(ApiPath.Root + "session", Get, guard.Protect(AnswerAsync));
+        routes.MapMethods(ApiPath.Root + "session", Get, guard.Protect(HandleAsync));
 
-    private Task AnswerAsync(HttpContext context)
+    private Task HandleAsync(HttpContext context)
     {
         var caller = Caller.Of(context);
-        return ManagementAnswer.WriteAsync(
+        return ManagementResponse.WriteAsync(
             context,
             json =>
             {
                 json.WriteString("name", caller.Name);
                 json.WriteString("role", caller.Role.ToString().ToLowerInvariant());
                 json.WriteNumber("node", node.Id.Value);
-                json.WriteString("version", NodeFacts.Version);
+                json.WriteString("version", NodeDetails.Version);
                 json.WriteBoolean("clustered", node.Cluster is not null);
             }
         );

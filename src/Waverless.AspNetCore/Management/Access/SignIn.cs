@@ -33,7 +33,7 @@ internal sealed class SignIn
     /// Endpoint metadata for routes that accept API keys. It makes the authorization middleware skip
     /// those routes.
     /// </summary>
-    public static IAllowAnonymous TakesKeys { get; } = new KeyTaker();
+    public static IAllowAnonymous ApiKeyMetadata { get; } = new ApiKeyMarker();
 
     /// <summary>Creates an instance that applies the policies of the management API.</summary>
     public static SignIn ForManagement(IServiceProvider services, WaverlessHttpOptions options) =>
@@ -78,7 +78,7 @@ internal sealed class SignIn
     /// its fallback policy.
     /// </summary>
     /// <returns>True if the request was refused and the response is written.</returns>
-    public static async ValueTask<bool> RefuseAsync(HttpContext context)
+    public static async ValueTask<bool> TryRejectAsync(HttpContext context)
     {
         if (await PolicyOfAsync(context) is not { } policy)
         {
@@ -104,7 +104,7 @@ internal sealed class SignIn
         if (
             provider is null
             || metadata is null
-            || metadata.GetOrderedMetadata<IAllowAnonymous>().Any(item => item is not KeyTaker)
+            || metadata.GetOrderedMetadata<IAllowAnonymous>().Any(item => item is not ApiKeyMarker)
         )
         {
             return null;
@@ -159,5 +159,5 @@ internal sealed class SignIn
                 + "with 'AddAuthorization(options => options.AddPolicy(...))'."
         );
 
-    private sealed class KeyTaker : IAllowAnonymous;
+    private sealed class ApiKeyMarker : IAllowAnonymous;
 }

@@ -19,8 +19,8 @@ internal sealed class ClusterRoutes(NodeAccess node)
         void Route(string path, Func<HttpContext, ClusterMember, Task> endpoint) =>
             routes.MapMethods(Path + path, Get, guard.Protect(InCluster(endpoint)));
 
-        Route("members", AnswerMembersAsync);
-        Route("placement", AnswerPlacementAsync);
+        Route("members", GetMembersAsync);
+        Route("placement", GetPlacementAsync);
     }
 
     private RequestDelegate InCluster(Func<HttpContext, ClusterMember, Task> endpoint) =>
@@ -34,17 +34,17 @@ internal sealed class ClusterRoutes(NodeAccess node)
                         + "'Waverless:ClusterFile' or 'Waverless:Nodes'."
                 );
 
-    private static Task AnswerMembersAsync(HttpContext context, ClusterMember cluster) =>
-        ManagementAnswer.WriteAsync(context, json => MembersJson.Write(json, cluster));
+    private static Task GetMembersAsync(HttpContext context, ClusterMember cluster) =>
+        ManagementResponse.WriteAsync(context, json => MembersJson.Write(json, cluster));
 
-    private Task AnswerPlacementAsync(HttpContext context, ClusterMember cluster)
+    private Task GetPlacementAsync(HttpContext context, ClusterMember cluster)
     {
         var wanted = context.Request.Query["app"].ToString();
         var apps = node
             .Catalog.Apps.Values.Select(app => app.Manifest)
             .Where(app => wanted.Length == 0 || app.Name == wanted)
             .OrderBy(app => app.Name, StringComparer.Ordinal);
-        return ManagementAnswer.WriteAsync(
+        return ManagementResponse.WriteAsync(
             context,
             json => PlacementJson.Write(json, cluster, apps)
         );

@@ -19,7 +19,7 @@ internal static class MembersJson
         {
             json.WriteStartObject();
             Write(json, member);
-            json.WriteNumber("shards", cluster.Homes.Map.SharesOf(member.Id));
+            json.WriteNumber("shards", cluster.Homes.Map.ShardCountOf(member.Id));
             if (work.IndexOf(member.Id) is var index and >= 0)
             {
                 Write(json, work.Nodes[index]);
@@ -46,7 +46,7 @@ internal static class MembersJson
         // A string, because boot numbers can exceed the integer range of JavaScript.
         json.WriteString("life", member.Boot.ToString(CultureInfo.InvariantCulture));
         json.WriteNumber("incarnation", member.Incarnation);
-        json.WriteBoolean("takesWork", member.TakesWork);
+        json.WriteBoolean("takesWork", member.AcceptsWork);
     }
 
     private static void Write(Utf8JsonWriter json, NodeView node)

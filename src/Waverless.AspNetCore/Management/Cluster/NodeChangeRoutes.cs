@@ -20,13 +20,13 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
         void Route(string path, Func<HttpContext, Task> endpoint, ManagementRole role) =>
-            routes.MapMethods(Path + path, Post, guard.Protect(Answered(endpoint), role));
+            routes.MapMethods(Path + path, Post, guard.Protect(HandleErrors(endpoint), role));
 
         Route("leave", LeaveAsync, ManagementRole.Operate);
         Route("tokens", InviteAsync, ManagementRole.Deploy);
     }
 
-    private static RequestDelegate Answered(Func<HttpContext, Task> endpoint) =>
+    private static RequestDelegate HandleErrors(Func<HttpContext, Task> endpoint) =>
         async context =>
         {
             try
@@ -66,7 +66,7 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
         }
 
         await node.Nodes.LeaveAsync(leaving, context.RequestAborted);
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -98,7 +98,7 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
         }
 
         var invitation = await node.Nodes.InviteAsync(lifetime, context.RequestAborted);
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {

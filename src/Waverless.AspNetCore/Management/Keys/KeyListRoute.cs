@@ -20,9 +20,9 @@ internal sealed class KeyListRoute(NodeAccess node)
     private static readonly string[] Get = [HttpMethods.Get];
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(Path, Get, guard.Protect(StoreFailures.Answered(AnswerAsync)));
+        routes.MapMethods(Path, Get, guard.Protect(StoreFailures.HandleErrors(HandleAsync)));
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
         var name = (string)context.Request.RouteValues["app"]!;
         if (!node.Catalog.Apps.TryGetValue(name, out var app))
@@ -32,19 +32,19 @@ internal sealed class KeyListRoute(NodeAccess node)
             return;
         }
 
-        var query = ViewAnswers.QueryOf(context);
+        var query = ViewResponses.QueryOf(context);
         if (ViewPage.Read(query, out var page) is { } refused)
         {
-            await ViewAnswers.RefuseAsync(context, refused);
+            await ViewResponses.RejectAsync(context, refused);
             return;
         }
 
         var last = app.Manifest.Partitions - 1;
-        var isOne = query.TryNumber("partition", 0, last, 0, out var partition);
+        var isOne = query.TryGetNumber("partition", 0, last, 0, out var partition);
         var at = (Partition: (int)partition, Token: (string?)null);
         if (
             !isOne
-            || (page.After is { } after && !TryPlace(after, last, out at))
+            || (page.After is { } after && !TryParseCursor(after, last, out at))
             || (query["partition"] is not null && at.Partition != partition)
         )
         {
@@ -56,10 +56,10 @@ internal sealed class KeyListRoute(NodeAccess node)
 
         last = query["partition"] is null ? last : at.Partition;
         var range = KvRange.Prefix(query["prefix"] ?? "", page.Limit);
-        await AnswerAsync(context, name, range, at, last);
+        await HandleAsync(context, name, range, at, last);
     }
 
-    private async Task AnswerAsync(
+    private async Task HandleAsync(
         HttpContext context,
         string app,
         KvRange range,
@@ -88,8 +88,8 @@ internal sealed class KeyListRoute(NodeAccess node)
             at = (at.Partition + 1, null);
         }
 
-        var blobs = await BlobsAsync(app, at.Partition, found, context.RequestAborted);
-        await ManagementAnswer.WriteAsync(
+        var blobs = await ReadBlobHeadersAsync(app, at.Partition, found, context.RequestAborted);
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -113,7 +113,7 @@ internal sealed class KeyListRoute(NodeAccess node)
     }
 
     /// <summary>Reads the content types and names of all blobs on a page.</summary>
-    private async ValueTask<Dictionary<KvKey, BlobHeaders>> BlobsAsync(
+    private async ValueTask<Dictionary<KvKey, BlobHeaders>> ReadBlobHeadersAsync(
         string app,
         int partition,
         KvScanPage page,
@@ -133,10 +133,14 @@ internal sealed class KeyListRoute(NodeAccess node)
         return headers;
     }
 
-    private static bool TryPlace(string after, int last, out (int Partition, string? Token) at)
+    private static bool TryParseCursor(
+        string after,
+        int last,
+        out (int Partition, string? Token) at
+    )
     {
         var dot = after.IndexOf('.', StringComparison.Ordinal);
-        var partition = dot < 0 ? null : KeyPlace.PartitionOf(after[..dot]);
+        var partition = dot < 0 ? null : KeyLocation.PartitionOf(after[..dot]);
         at = (partition ?? 0, after.Length == dot + 1 ? null : after[(dot + 1)..]);
         return partition <= last;
     }
@@ -157,7 +161,7 @@ internal sealed class KeyListRoute(NodeAccess node)
         if (entry.DeadlineMs > 0)
         {
             var expires = DateTimeOffset.FromUnixTimeMilliseconds(entry.DeadlineMs);
-            json.WriteString("expires", NodeFacts.Utc(expires));
+            json.WriteString("expires", NodeDetails.Utc(expires));
         }
 
         if (blob is null)

@@ -23,23 +23,23 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         void Route(string method, RequestDelegate endpoint) =>
             routes.MapMethods(Path, [method], guard.Protect(endpoint));
 
-        Route(HttpMethods.Get, KeyPlace.Answered(node, AnswerAsync));
-        Route(HttpMethods.Put, KeyPlace.Changed(node, WriteAsync));
-        Route(HttpMethods.Delete, KeyPlace.Changed(node, DeleteAsync));
+        Route(HttpMethods.Get, KeyLocation.ForRead(node, ReadAsync));
+        Route(HttpMethods.Put, KeyLocation.ForWrite(node, WriteAsync));
+        Route(HttpMethods.Delete, KeyLocation.ForWrite(node, DeleteAsync));
     }
 
-    private async Task AnswerAsync(HttpContext context, KeyPlace place)
+    private async Task ReadAsync(HttpContext context, KeyLocation place)
     {
-        if (context.Request.Query.ContainsKey("asOf") || place.IsElsewhere)
+        if (context.Request.Query.ContainsKey("asOf") || place.IsMisplaced)
         {
-            await past.AnswerValueAsync(context, place, now => AnswerAsync(context, place, now));
+            await past.GetValueAsync(context, place, now => ReadAsync(context, place, now));
             return;
         }
 
         var store = node.Store(place.Partition.App);
         if (await store.GetAsync(place.Key, context.RequestAborted) is { } entry)
         {
-            await AnswerAsync(context, place, entry);
+            await ReadAsync(context, place, entry);
             return;
         }
 
@@ -48,14 +48,14 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
     }
 
     /// <summary>Writes the current value of a key to the HTTP response.</summary>
-    private async Task AnswerAsync(HttpContext context, KeyPlace place, KvEntry entry)
+    private async Task ReadAsync(HttpContext context, KeyLocation place, KvEntry entry)
     {
         var headers = context.Response.Headers;
         headers["X-Waverless-Revision"] = entry.Number.ToString(CultureInfo.InvariantCulture);
         if (entry.DeadlineMs > 0)
         {
             var expires = DateTimeOffset.FromUnixTimeMilliseconds(entry.DeadlineMs);
-            headers["X-Waverless-Expires"] = NodeFacts.Utc(expires);
+            headers["X-Waverless-Expires"] = NodeDetails.Utc(expires);
         }
 
         // A browser must never display the value as a page of this site.
@@ -63,7 +63,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         headers.CacheControl = "no-store";
         if (BlobDescriptor.Decode(entry.Value.Span) is null)
         {
-            await ManagementAnswer.WriteAsync(context, entry.Value, Binary);
+            await ManagementResponse.WriteAsync(context, entry.Value, Binary);
             return;
         }
 
@@ -84,7 +84,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         }
     }
 
-    private async Task WriteAsync(HttpContext context, KeyPlace place)
+    private async Task WriteAsync(HttpContext context, KeyLocation place)
     {
         var text = context.Request.Query["ttl"].ToString();
         double? seconds = double.TryParse(text, CultureInfo.InvariantCulture, out var parsed)
@@ -92,16 +92,16 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
             : null;
         if (text.Length > 0 && seconds is not (> 0 and < int.MaxValue))
         {
-            await RefuseAsync(
+            await RejectAsync(
                 context,
                 $"'ttl={text}' is invalid; expected a positive number of seconds."
             );
             return;
         }
 
-        if (!TryCondition(context, place.Key, out var batch))
+        if (!TryCreateBatch(context, place.Key, out var batch))
         {
-            await RefuseConditionAsync(context);
+            await RejectConditionAsync(context);
             return;
         }
 
@@ -117,22 +117,22 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
                 context.RequestAborted
             );
             value.AddTo(batch, lifetime);
-            await CommitAnswer.WriteAsync(
+            await CommitResponse.WriteAsync(
                 context,
                 await store.CommitAsync(batch, context.RequestAborted)
             );
         }
         catch (KvWriteException refused)
         {
-            await CommitAnswer.WriteAsync(context, refused.Result);
+            await CommitResponse.WriteAsync(context, refused.Result);
         }
     }
 
-    private async Task DeleteAsync(HttpContext context, KeyPlace place)
+    private async Task DeleteAsync(HttpContext context, KeyLocation place)
     {
-        if (!TryCondition(context, place.Key, out var batch))
+        if (!TryCreateBatch(context, place.Key, out var batch))
         {
-            await RefuseConditionAsync(context);
+            await RejectConditionAsync(context);
             return;
         }
 
@@ -143,7 +143,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
             result = await store.EraseAsync(place.Key, context.RequestAborted);
         }
 
-        await CommitAnswer.WriteAsync(context, result);
+        await CommitResponse.WriteAsync(context, result);
     }
 
     /// <summary>
@@ -151,7 +151,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
     /// key has that revision. Revision 0 requires that the key does not exist. Returns false if the
     /// parameter is invalid.
     /// </summary>
-    private static bool TryCondition(HttpContext context, KvKey key, out KvBatch batch)
+    private static bool TryCreateBatch(HttpContext context, KvKey key, out KvBatch batch)
     {
         batch = new KvBatch();
         var text = context.Request.Query["revision"].ToString();
@@ -169,12 +169,12 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         return true;
     }
 
-    private static Task RefuseConditionAsync(HttpContext context) =>
-        RefuseAsync(
+    private static Task RejectConditionAsync(HttpContext context) =>
+        RejectAsync(
             context,
             "'revision' is invalid; expected the key's revision, or 0 for a new key."
         );
 
-    private static Task RefuseAsync(HttpContext context, string why) =>
+    private static Task RejectAsync(HttpContext context, string why) =>
         ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
 }

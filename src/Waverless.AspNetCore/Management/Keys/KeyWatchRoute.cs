@@ -17,9 +17,9 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
     private static readonly string[] Get = [HttpMethods.Get];
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(Path, Get, guard.Protect(AnswerAsync));
+        routes.MapMethods(Path, Get, guard.Protect(HandleAsync));
 
-    private Task AnswerAsync(HttpContext context)
+    private Task HandleAsync(HttpContext context)
     {
         var name = (string)context.Request.RouteValues["app"]!;
         if (!node.Catalog.Apps.TryGetValue(name, out var app))

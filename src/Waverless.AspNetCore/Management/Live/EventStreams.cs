@@ -33,9 +33,9 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
     /// <summary>
     /// Time after which a client that does not read waiting data is disconnected.
     /// </summary>
-    private static readonly TimeSpan TakesWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     private int _listeners;
 
@@ -156,7 +156,7 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
     /// </summary>
     private async Task FlushAsync(HttpContext context, CancellationToken ct)
     {
-        using var late = new CancellationTokenSource(TakesWithin, time);
+        using var late = new CancellationTokenSource(FlushTimeout, time);
         await using var ends = late.Token.Register(context.Abort);
         await context.Response.BodyWriter.FlushAsync(ct);
     }
@@ -166,7 +166,7 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
     /// </summary>
     private async Task<bool?> WaitAsync(ChannelReader<ServerEvent> events, CancellationToken ct)
     {
-        using var silence = new CancellationTokenSource(Silence, time);
+        using var silence = new CancellationTokenSource(KeepAliveInterval, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, silence.Token);
         try
         {

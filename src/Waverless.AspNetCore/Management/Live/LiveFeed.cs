@@ -16,17 +16,17 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
     /// </summary>
     private const int FailuresMax = 20;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Time range of each query for failures. The ranges overlap, because nodes may report failures
     /// late.
     /// </summary>
-    private static readonly TimeSpan FailuresKept = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FailureWindow = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly List<ChannelWriter<ServerEvent>> _listeners = [];
-    private bool _isLooking;
+    private bool _isPolling;
 
     /// <summary>Sends events to one client until <paramref name="ct"/> is cancelled.</summary>
     public async Task FollowAsync(ChannelWriter<ServerEvent> events, CancellationToken ct)
@@ -34,10 +34,10 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         lock (_lock)
         {
             _listeners.Add(events);
-            if (!_isLooking)
+            if (!_isPolling)
             {
-                _isLooking = true;
-                _ = Task.Run(LookAsync, CancellationToken.None);
+                _isPolling = true;
+                _ = Task.Run(PollAsync, CancellationToken.None);
             }
         }
 
@@ -54,7 +54,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         }
     }
 
-    private async Task LookAsync()
+    private async Task PollAsync()
     {
         var changes = new LiveChanges();
         while (true)
@@ -64,7 +64,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
             {
                 if (_listeners.Count == 0)
                 {
-                    _isLooking = false;
+                    _isPolling = false;
                     return;
                 }
 
@@ -72,7 +72,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
                 _listeners.ForEach(listener => events.ForEach(one => listener.TryWrite(one)));
             }
 
-            await Task.Delay(Pause, time);
+            await Task.Delay(PollInterval, time);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
     {
         try
         {
-            return await LookOnceAsync(changes);
+            return await PollOnceAsync(changes);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -90,7 +90,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         }
     }
 
-    private async Task<List<ServerEvent>> LookOnceAsync(LiveChanges changes)
+    private async Task<List<ServerEvent>> PollOnceAsync(LiveChanges changes)
     {
         var ct = CancellationToken.None;
         var events = new List<ServerEvent>();
@@ -110,7 +110,7 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         var failed = new ViewQuery([
             new("outcome", "failed"),
             new("limit", $"{FailuresMax}"),
-            new("since", NodeFacts.Utc(time.GetUtcNow() - FailuresKept)),
+            new("since", NodeDetails.Utc(time.GetUtcNow() - FailureWindow)),
         ]);
         var history = await node.Views.ReadAsync("invocations", failed, ct);
         if (history.Code is null)

@@ -16,19 +16,19 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
 {
     private const string View = "logs";
     private const string Position = "position";
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly string[] Get = [HttpMethods.Get];
 
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard) =>
-        routes.MapMethods(ApiPath.Root + "logs/stream", Get, guard.Protect(AnswerAsync));
+        routes.MapMethods(ApiPath.Root + "logs/stream", Get, guard.Protect(HandleAsync));
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
-        var query = ViewAnswers.QueryOf(context).With("limit", "1");
+        var query = ViewResponses.QueryOf(context).With("limit", "1");
         var answer = await node.Views.ReadAsync(View, query, context.RequestAborted);
         if (answer.Code is not null)
         {
-            await ViewAnswers.RefuseAsync(context, answer);
+            await ViewResponses.RejectAsync(context, answer);
             return;
         }
 
@@ -46,7 +46,7 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
     {
         while (true)
         {
-            await Task.Delay(Pause, time, ct);
+            await Task.Delay(PollInterval, time, ct);
             var answer = await node.Views.ReadAsync(View, query.With("since", position), ct);
             if (answer.Code is not null)
             {
@@ -79,7 +79,7 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
 
     private static string NodeOf(string at) => at.Split(':')[0];
 
-    private static string PositionOf(in ViewAnswer answer)
+    private static string PositionOf(in ViewResponse answer)
     {
         using var read = JsonDocument.Parse(answer.Json);
         return read.RootElement.GetProperty(Position).GetString()!;

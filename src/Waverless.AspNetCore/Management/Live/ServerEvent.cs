@@ -9,5 +9,5 @@ namespace Waverless.AspNetCore.Management.Live;
 internal readonly record struct ServerEvent(string? Name, ReadOnlyMemory<byte> Json)
 {
     public static ServerEvent Of(string? name, Action<Utf8JsonWriter> write) =>
-        new(name, ViewAnswer.Of(write).Json);
+        new(name, ViewResponse.Of(write).Json);
 }

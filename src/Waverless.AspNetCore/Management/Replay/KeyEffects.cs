@@ -18,7 +18,7 @@ internal static class KeyEffects
     /// </summary>
     public static async Task<ILookup<ulong, string>> FindAsync(
         NodeViews views,
-        KeyPlace place,
+        KeyLocation place,
         JsonElement read,
         CancellationToken ct
     )

@@ -27,11 +27,11 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         void Route(string path, string[] methods, RequestDelegate answer) =>
             routes.MapMethods(Path + path, methods, guard.Protect(answer));
 
-        Route("history", Get, KeyPlace.Answered(node, ListAsync));
-        Route("undo", Post, KeyPlace.Changed(node, UndoAsync));
+        Route("history", Get, KeyLocation.ForRead(node, ListAsync));
+        Route("undo", Post, KeyLocation.ForWrite(node, UndoAsync));
     }
 
-    private async Task ListAsync(HttpContext context, KeyPlace place)
+    private async Task ListAsync(HttpContext context, KeyLocation place)
     {
         var query = KeyArguments.Write(place.Partition, place.Key);
         if (context.Request.Query["limit"] is [{ } limit])
@@ -43,7 +43,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         {
             if (NumberOf(after) is not (> 0 and var last))
             {
-                await RefuseAsync(
+                await RejectAsync(
                     context,
                     $"'after={after}' is invalid; expected 'next' from a page."
                 );
@@ -56,7 +56,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var answer = await ReadAsync(KeyChangesView.ViewName, place, query, context);
         if (answer.Code is not null)
         {
-            await ViewAnswers.RefuseAsync(context, answer);
+            await ViewResponses.RejectAsync(context, answer);
             return;
         }
 
@@ -67,7 +67,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             read.RootElement,
             context.RequestAborted
         );
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json => KeyEffects.Write(json, read.RootElement, setOff)
         );
@@ -83,9 +83,9 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     /// Responds with the current value. Called if the requested value is not in the change log but is
     /// still the key's current value.
     /// </param>
-    public async Task AnswerValueAsync(
+    public async Task GetValueAsync(
         HttpContext context,
-        KeyPlace place,
+        KeyLocation place,
         Func<KvEntry, Task> answerNow
     )
     {
@@ -112,21 +112,21 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         }
         else
         {
-            await RefuseAsync(context, $"'asOf={asOf}' is neither a revision nor a time.");
+            await RejectAsync(context, $"'asOf={asOf}' is neither a revision nor a time.");
             return;
         }
 
         var answer = await ReadAsync(PastValueView.ViewName, place, query, context);
         if (answer.Code is not null)
         {
-            await ViewAnswers.RefuseAsync(context, answer);
+            await ViewResponses.RejectAsync(context, answer);
             return;
         }
 
         var past = PastOf(answer);
         if (
             past.State == PastState.ValueNotKept
-            && !place.IsElsewhere
+            && !place.IsMisplaced
             && await node.Store(place.Partition.App).GetAsync(place.Key, context.RequestAborted)
                 is { } now
             && now.Number == past.Number
@@ -139,21 +139,25 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
 
         if (past.State != PastState.Present)
         {
-            await ProblemWriter.WriteAsync(context, KindOf(past.State), Why(past.State, place.Key));
+            await ProblemWriter.WriteAsync(
+                context,
+                KindOf(past.State),
+                DescribeState(past.State, place.Key)
+            );
             return;
         }
 
         context.Response.Headers["X-Waverless-Revision"] = $"{past.Number}";
         context.Response.Headers.XContentTypeOptions = "nosniff";
         context.Response.Headers.CacheControl = "no-store";
-        await ManagementAnswer.WriteAsync(context, past.Value, "application/octet-stream");
+        await ManagementResponse.WriteAsync(context, past.Value, "application/octet-stream");
     }
 
-    private async Task UndoAsync(HttpContext context, KeyPlace place)
+    private async Task UndoAsync(HttpContext context, KeyLocation place)
     {
         if (NumberOf(context.Request.Query["revision"].ToString()) is not { } number || number == 0)
         {
-            await RefuseAsync(
+            await RejectAsync(
                 context,
                 "The query parameter 'revision' must be the revision of the change to undo."
             );
@@ -171,7 +175,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             var answer = await ReadAsync(PastValueView.ViewName, place, query, context);
             if (answer.Code is not null)
             {
-                await ViewAnswers.RefuseAsync(context, answer);
+                await ViewResponses.RejectAsync(context, answer);
                 return;
             }
 
@@ -189,7 +193,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             await ProblemWriter.WriteAsync(
                 context,
                 KindOf(before.State),
-                Why(before.State, place.Key)
+                DescribeState(before.State, place.Key)
             );
             return;
         }
@@ -217,7 +221,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         await (
             committed.Status == CommitStatus.ConditionFailed
                 ? ChangedSinceAsync(context, place.Key, number)
-                : CommitAnswer.WriteAsync(context, committed)
+                : CommitResponse.WriteAsync(context, committed)
         );
     }
 
@@ -228,7 +232,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             $"Revision {number} is not the last change of '{key}'; nothing was undone."
         );
 
-    private static Task RefuseAsync(HttpContext context, string why) =>
+    private static Task RejectAsync(HttpContext context, string why) =>
         ProblemWriter.WriteAsync(context, StatusTable.BadRequest, why);
 
     private static long? NumberOf(string text) =>
@@ -236,7 +240,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             ? number
             : null;
 
-    private static PastValue PastOf(in ViewAnswer answer)
+    private static PastValue PastOf(in ViewResponse answer)
     {
         using var json = JsonDocument.Parse(answer.Json);
         var root = json.RootElement;
@@ -253,9 +257,9 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     }
 
     private static ProblemKind KindOf(PastState state) =>
-        state == PastState.Absent ? StatusTable.UnknownKey : StatusTable.PastNotKept;
+        state == PastState.Absent ? StatusTable.UnknownKey : StatusTable.HistoryNotKept;
 
-    private static string Why(PastState state, KvKey key) =>
+    private static string DescribeState(PastState state, KvKey key) =>
         state switch
         {
             PastState.Absent => $"'{key}' did not exist at that time.",
@@ -264,9 +268,9 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             _ => $"The change log does not reach back that far, and '{key}' has changed since.",
         };
 
-    private ValueTask<ViewAnswer> ReadAsync(
+    private ValueTask<ViewResponse> ReadAsync(
         string view,
-        KeyPlace place,
+        KeyLocation place,
         ViewQuery query,
         HttpContext context
     )

@@ -41,7 +41,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var (entry, missing) = await FindAsync(id, ct);
         if (entry is null)
         {
-            await ViewAnswers.RefuseAsync(context, missing);
+            await ViewResponses.RejectAsync(context, missing);
             return;
         }
 
@@ -51,7 +51,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
             BodyMaxOf(entry.Function),
             ct
         );
-        if (edited.Refusal is { } tooLong)
+        if (edited.Rejection is { } tooLong)
         {
             await ProblemWriter.WriteAsync(context, StatusTable.Of(tooLong.Status), tooLong.Error);
             return;
@@ -63,7 +63,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
             await ProblemWriter.WriteAsync(
                 context,
                 StatusTable.Conflict,
-                ReplayInput.Missing(entry)
+                ReplayInput.DescribeMissing(entry)
             );
             return;
         }
@@ -73,7 +73,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var replay = new Replay(entry.Id, preview);
         var result = await node.Replays.ReplayAsync(entry, payload, replay, ct);
         var took = time.GetElapsedTime(began);
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json => ReplayJson.Write(json, result, took, preview)
         );
@@ -81,8 +81,8 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
 
     private async Task ReplayAllAsync(HttpContext context)
     {
-        var query = ViewAnswers.QueryOf(context);
-        if (!ViewAnswers.Selects(query))
+        var query = ViewResponses.QueryOf(context);
+        if (!ViewResponses.HasFilter(query))
         {
             var detail = $"Expected at least one of these filters: {HistoryQuery.Expected}.";
             await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, detail);
@@ -98,7 +98,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var list = await node.Views.ReadAsync(HistoryView.ViewName, query, ct);
         if (list.Code is not null)
         {
-            await ViewAnswers.RefuseAsync(context, list);
+            await ViewResponses.RejectAsync(context, list);
             return;
         }
 
@@ -123,7 +123,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
             (replayed, failed) = isDone ? (replayed + 1, failed) : (replayed, failed + 1);
         }
 
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -143,7 +143,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
             : FunctionLimits.Default.Body;
 
     /// <summary>Reads an entry of the history from the node that stores the entry.</summary>
-    private async Task<(HistoryEntry? Entry, ViewAnswer Missing)> FindAsync(
+    private async Task<(HistoryEntry? Entry, ViewResponse Missing)> FindAsync(
         string id,
         CancellationToken ct
     )
@@ -159,6 +159,6 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var record = json.RootElement.GetProperty(HistoryRecordView.Record).GetBytesFromBase64();
         return HistoryCodec.Decode(record) is { } entry
             ? (entry, default)
-            : (null, HistoryEntryView.Gone(query));
+            : (null, HistoryEntryView.NotFound(query));
     }
 }

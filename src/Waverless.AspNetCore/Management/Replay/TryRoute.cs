@@ -37,7 +37,7 @@ internal sealed class TryRoute(NodeAccess node, TimeProvider time)
             return;
         }
 
-        if (CompressedBody.RefuseUnknown(context) is { } refused)
+        if (CompressedBody.RejectUnknown(context) is { } refused)
         {
             await refused;
             return;
@@ -63,7 +63,7 @@ internal sealed class TryRoute(NodeAccess node, TimeProvider time)
             context.RequestAborted
         );
         var took = time.GetElapsedTime(began);
-        await ManagementAnswer.WriteAsync(context, json => Write(json, result, took, trace));
+        await ManagementResponse.WriteAsync(context, json => Write(json, result, took, trace));
     }
 
     private void Write(

@@ -48,7 +48,7 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         try
         {
             var packages = await _reader.ReadAsync(context.Request, context.RequestAborted);
-            AuditRecorder.Name(
+            AuditRecorder.SetTarget(
                 context,
                 string.Join(", ", packages.Select(one => one.Manifest.Name))
             );
@@ -58,7 +58,7 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
                 deployed.Add(package);
             }
 
-            await AnswerAsync(context, deployed);
+            await RespondAsync(context, deployed);
         }
         catch (UploadException broken)
         {
@@ -119,7 +119,7 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
         );
     }
 
-    private static Task AnswerAsync(HttpContext context, List<AppPackage> deployed)
+    private static Task RespondAsync(HttpContext context, List<AppPackage> deployed)
     {
         var body = new ArrayBufferWriter<byte>(256);
         using (var json = new Utf8JsonWriter(body, WireJson.Options))
@@ -138,6 +138,6 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
             json.WriteEndObject();
         }
 
-        return ManagementAnswer.WriteAsync(context, body.WrittenMemory, MediaType.Json);
+        return ManagementResponse.WriteAsync(context, body.WrittenMemory, MediaType.Json);
     }
 }

@@ -20,26 +20,26 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
         routes.MapMethods(
             Path + "versions",
             Get,
-            guard.Protect(StoreFailures.Answered(AnswerVersionsAsync))
+            guard.Protect(StoreFailures.HandleErrors(ListVersionsAsync))
         );
         routes.MapMethods(
             Path + "rollback",
             Post,
-            guard.Protect(StoreFailures.Answered(RollBackAsync), ManagementRole.Deploy)
+            guard.Protect(StoreFailures.HandleErrors(RollBackAsync), ManagementRole.Deploy)
         );
     }
 
-    private async Task AnswerVersionsAsync(HttpContext context)
+    private async Task ListVersionsAsync(HttpContext context)
     {
         var app = AppOf(context);
         var versions = await node.Versions.ListAsync(app, context.RequestAborted);
         if (versions.Count == 0)
         {
-            await UnknownAsync(context, app);
+            await RejectUnknownAsync(context, app);
             return;
         }
 
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -71,7 +71,7 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
         var versions = await node.Versions.ListAsync(app, context.RequestAborted);
         if (versions.Count == 0)
         {
-            await UnknownAsync(context, app);
+            await RejectUnknownAsync(context, app);
             return;
         }
 
@@ -110,7 +110,7 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
         }
 
         Log.RolledBack(logger, app, target.Hash);
-        await ManagementAnswer.WriteAsync(
+        await ManagementResponse.WriteAsync(
             context,
             json =>
             {
@@ -122,6 +122,6 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
 
     private static string AppOf(HttpContext context) => (string)context.Request.RouteValues["app"]!;
 
-    private static Task UnknownAsync(HttpContext context, string app) =>
+    private static Task RejectUnknownAsync(HttpContext context, string app) =>
         ProblemWriter.WriteAsync(context, StatusTable.NotFound, $"There is no app '{app}'.");
 }

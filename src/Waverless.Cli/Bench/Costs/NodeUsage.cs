@@ -9,7 +9,7 @@ namespace Waverless.Cli.Bench.Costs;
 /// </summary>
 internal sealed class NodeUsage(NodeClient node, TimeProvider time) : IUsageSource
 {
-    private long _lookedAt = time.GetTimestamp();
+    private long _sampledAt = time.GetTimestamp();
     private double _cpuSeconds;
 
     public async ValueTask<Usage?> ReadAsync(CancellationToken ct)
@@ -26,8 +26,8 @@ internal sealed class NodeUsage(NodeClient node, TimeProvider time) : IUsageSour
         }
 
         var now = time.GetTimestamp();
-        var passed = time.GetElapsedTime(_lookedAt, now).TotalSeconds;
-        _lookedAt = now;
+        var passed = time.GetElapsedTime(_sampledAt, now).TotalSeconds;
+        _sampledAt = now;
         var memory = 0.0;
         foreach (var one in answer.List("nodes"))
         {

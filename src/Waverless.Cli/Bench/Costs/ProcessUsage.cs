@@ -24,15 +24,15 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
             .EnumerateDirectories(Processes)
             .Select(folder => Path.GetFileName(folder))
             .Where(name => char.IsAsciiDigit(name[0]))
-            .Select(ProcessFacts.Read)
-            .OfType<ProcessFacts>()
+            .Select(ProcessStat.Read)
+            .OfType<ProcessStat>()
             .ToDictionary(process => process.Id);
         if (!roots.All(all.ContainsKey))
         {
             return new(default(Usage?));
         }
 
-        var own = all.Values.Where(process => IsBelow(process, all)).ToList();
+        var own = all.Values.Where(process => IsInProcessTree(process, all)).ToList();
         var pages = own.Sum(process => process.Pages);
         return new(
             new Usage(
@@ -42,7 +42,7 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
         );
     }
 
-    private bool IsBelow(ProcessFacts process, Dictionary<int, ProcessFacts> all)
+    private bool IsInProcessTree(ProcessStat process, Dictionary<int, ProcessStat> all)
     {
         // Process ids are reused while the list is read, so the parents may form a cycle.
         for (var steps = 0; steps < all.Count; steps++)
@@ -70,7 +70,7 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
     /// Processor time, including that of child processes that have ended.
     /// </param>
     /// <param name="Pages">Resident memory, in pages.</param>
-    private sealed record ProcessFacts(int Id, int Parent, long Ticks, long Pages)
+    private sealed record ProcessStat(int Id, int Parent, long Ticks, long Pages)
     {
         private const int ParentField = 1;
         private const int FirstTimeField = 11;
@@ -80,7 +80,7 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
         /// <summary>
         /// Reads the <c>stat</c> file of a process. Returns null if the process has ended.
         /// </summary>
-        public static ProcessFacts? Read(string id)
+        public static ProcessStat? Read(string id)
         {
             string line;
             try
@@ -94,7 +94,7 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
 
             // The process name is in parentheses and may itself contain spaces and parentheses.
             var fields = line[(line.LastIndexOf(')') + 2)..].Split(' ');
-            return new ProcessFacts(
+            return new ProcessStat(
                 int.Parse(id, CultureInfo.InvariantCulture),
                 (int)Number(ParentField),
                 Enumerable.Range(FirstTimeField, TimeFields).Sum(Number),

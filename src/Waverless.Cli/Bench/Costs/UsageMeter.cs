@@ -3,7 +3,7 @@ namespace Waverless.Cli.Bench.Costs;
 /// <summary>Measures the CPU and memory usage of nodes by sampling it over a period.</summary>
 internal sealed class UsageMeter(IUsageSource source, TimeProvider time)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// Waits, then measures CPU and memory usage for the given duration. Returns null if no usage
@@ -22,7 +22,7 @@ internal sealed class UsageMeter(IUsageSource source, TimeProvider time)
         while (time.GetElapsedTime(began) is var passed && passed < length)
         {
             var left = length - passed;
-            await Task.Delay(left < LookEvery ? left : LookEvery, time, ct);
+            await Task.Delay(left < SampleInterval ? left : SampleInterval, time, ct);
             if (await source.ReadAsync(ct) is not { } now)
             {
                 return null;

@@ -11,7 +11,7 @@ internal sealed class ClosedLoop(ILoadTarget target, LatencyRecorder recorder, T
     /// Action that a caller runs before each call. It is not included in the latency. Null if there
     /// is none.
     /// </summary>
-    public Func<Task>? Before { get; init; }
+    public Func<Task>? BeforeCall { get; init; }
 
     /// <summary>Sends calls until the given time, then waits for the remaining responses.</summary>
     /// <param name="callers">Number of concurrent callers.</param>
@@ -26,9 +26,9 @@ internal sealed class ClosedLoop(ILoadTarget target, LatencyRecorder recorder, T
         await Task.Yield();
         while (time.GetTimestamp() < until && !ct.IsCancellationRequested)
         {
-            if (Before is not null)
+            if (BeforeCall is not null)
             {
-                await Before();
+                await BeforeCall();
             }
 
             var began = time.GetTimestamp();

@@ -98,7 +98,7 @@ internal sealed class HttpTarget(HttpCall call) : ILoadTarget, IDisposable
                     useless,
                     "not_callable",
                     $"{_call.Method} {_call.Url} returned status {(int)response.StatusCode}: "
-                        + await NodeFailures.ReasonAsync(response, ct),
+                        + await NodeFailures.ReadReasonAsync(response, ct),
                     "Check --method, --header and --url."
                 );
             }

@@ -14,7 +14,7 @@ internal sealed class LatencyRecorder
     /// <summary>Number of histogram units per millisecond. One unit is 100 ns.</summary>
     public const double UnitsPerMs = TimeSpan.TicksPerMillisecond;
 
-    private const long LongestLatency = TimeSpan.TicksPerHour;
+    private const long MaxLatency = TimeSpan.TicksPerHour;
     private const int PointsMax = 600;
 
     private readonly Lock _gate = new();
@@ -26,7 +26,7 @@ internal sealed class LatencyRecorder
     public LatencyRecorder(TimeProvider time, LoadWindow window)
     {
         (_time, _window) = (time, window);
-        var seconds = Math.Max(1, (int)Math.Ceiling(window.Length.TotalSeconds));
+        var seconds = Math.Max(1, (int)Math.Ceiling(window.Duration.TotalSeconds));
         PointSeconds = (seconds + PointsMax - 1) / PointsMax;
         _points = new RecordedPoint[(seconds + PointSeconds - 1) / PointSeconds];
         for (var point = 0; point < _points.Length; point++)
@@ -36,7 +36,7 @@ internal sealed class LatencyRecorder
     }
 
     /// <summary>Latencies of successful calls.</summary>
-    public LongHistogram Latencies { get; } = new(1, LongestLatency, 3);
+    public LongHistogram Latencies { get; } = new(1, MaxLatency, 3);
 
     /// <summary>Number of calls that were due during the measurement.</summary>
     public long Calls { get; private set; }
@@ -57,12 +57,12 @@ internal sealed class LatencyRecorder
     public void Record(long due, long ended, string? failure)
     {
         var at = _time.GetElapsedTime(_window.From, due);
-        if (at < TimeSpan.Zero || at >= _window.Length)
+        if (at < TimeSpan.Zero || at >= _window.Duration)
         {
             return;
         }
 
-        var latency = Math.Clamp(_time.GetElapsedTime(due, ended).Ticks, 1, LongestLatency);
+        var latency = Math.Clamp(_time.GetElapsedTime(due, ended).Ticks, 1, MaxLatency);
         var point = _points[(int)(at.TotalSeconds / PointSeconds)];
         lock (_gate)
         {

@@ -11,15 +11,15 @@ internal sealed class LoadRun(ILoadTarget target, IUsageSource? usage, TimeProvi
     public async Task<LoadOutcome> RunAsync(LoadSettings settings, CancellationToken ct)
     {
         var from = time.GetTimestamp();
-        var window = new LoadWindow(from + Ticks(settings.WarmUp), settings.Length);
+        var window = new LoadWindow(from + Ticks(settings.WarmUp), settings.Duration);
         var recorder = new LatencyRecorder(time, window);
         var started = time.GetUtcNow() + settings.WarmUp;
         var cost = usage is null
             ? Task.FromResult<UsageSum?>(null)
-            : new UsageMeter(usage, time).MeasureAsync(settings.WarmUp, settings.Length, ct);
+            : new UsageMeter(usage, time).MeasureAsync(settings.WarmUp, settings.Duration, ct);
         if (settings.PerSecond is { } perSecond)
         {
-            var length = settings.WarmUp + settings.Length;
+            var length = settings.WarmUp + settings.Duration;
             var calls = (long)Math.Ceiling(length.TotalSeconds * perSecond);
             var loop = new OpenLoop(target, recorder, time, new ThreadPace(time));
             await await Task.Factory.StartNew(
@@ -31,8 +31,8 @@ internal sealed class LoadRun(ILoadTarget target, IUsageSource? usage, TimeProvi
         }
         else
         {
-            var until = window.From + Ticks(settings.Length);
-            var loop = new ClosedLoop(target, recorder, time) { Before = settings.Before };
+            var until = window.From + Ticks(settings.Duration);
+            var loop = new ClosedLoop(target, recorder, time) { BeforeCall = settings.BeforeCall };
             await loop.RunAsync(settings.Callers, until, ct);
         }
 

@@ -16,11 +16,11 @@ internal sealed record LoadSettings
     /// Action that a caller runs before each call. It is not included in the latency. Null if there
     /// is none.
     /// </summary>
-    public Func<Task>? Before { get; init; }
+    public Func<Task>? BeforeCall { get; init; }
 
     /// <summary>Duration of the load before the measurement begins.</summary>
     public TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Duration of the measurement.</summary>
-    public TimeSpan Length { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(10);
 }

@@ -18,15 +18,15 @@ internal sealed class OpenLoop(
     /// <summary>
     /// Maximum number of pending calls. Calls that exceed it are not sent and count as dropped.
     /// </summary>
-    public const int UnderWayMax = 10_000;
+    public const int PendingMax = 10_000;
 
-    private readonly TaskCompletionSource _answered = new(
+    private readonly TaskCompletionSource _completed = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
     // Number of pending calls, plus 1 while Send is running. The extra 1 keeps the count above 0
     // until the last call has been sent.
-    private int _underWay = 1;
+    private int _pending = 1;
 
     /// <summary>
     /// Sends the calls on the current thread. Returns after the last call was sent.
@@ -43,32 +43,32 @@ internal sealed class OpenLoop(
         {
             var due = from + (long)(call * ticksPerCall);
             pace.WaitUntil(due);
-            if (Interlocked.Increment(ref _underWay) > UnderWayMax + 1)
+            if (Interlocked.Increment(ref _pending) > PendingMax + 1)
             {
                 recorder.Record(due, time.GetTimestamp(), LatencyRecorder.Dropped);
-                Answered();
+                CompleteOne();
                 continue;
             }
 
             _ = CallAsync(due);
         }
 
-        Answered();
-        return _answered.Task;
+        CompleteOne();
+        return _completed.Task;
     }
 
     private async Task CallAsync(long due)
     {
         var failure = await target.CallAsync();
         recorder.Record(due, time.GetTimestamp(), failure);
-        Answered();
+        CompleteOne();
     }
 
-    private void Answered()
+    private void CompleteOne()
     {
-        if (Interlocked.Decrement(ref _underWay) == 0)
+        if (Interlocked.Decrement(ref _pending) == 0)
         {
-            _answered.SetResult();
+            _completed.SetResult();
         }
     }
 }

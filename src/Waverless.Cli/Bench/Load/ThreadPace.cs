@@ -13,7 +13,7 @@ internal sealed partial class ThreadPace(TimeProvider time) : IPace
     /// <summary>
     /// Maximum length of a single sleep. Longer waits are split, so that clock drift is corrected.
     /// </summary>
-    private static readonly TimeSpan NapMax = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxSleepDuration = TimeSpan.FromMilliseconds(200);
 
     private static readonly ManualResetEventSlim Never = new();
 
@@ -23,7 +23,7 @@ internal sealed partial class ThreadPace(TimeProvider time) : IPace
             time.GetElapsedTime(time.GetTimestamp(), timestamp) is var left && left > TimeSpan.Zero
         )
         {
-            Sleep(left < NapMax ? left : NapMax);
+            Sleep(left < MaxSleepDuration ? left : MaxSleepDuration);
         }
     }
 

@@ -11,8 +11,8 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
 {
     public int UsersMax { get; } = Stages.Max(stage => stage.Users);
 
-    public TimeSpan Length { get; } =
-        Stages.Aggregate(TimeSpan.Zero, (sum, stage) => sum + stage.Length);
+    public TimeSpan Duration { get; } =
+        Stages.Aggregate(TimeSpan.Zero, (sum, stage) => sum + stage.Duration);
 
     /// <summary>Returns the number of users at a time after the start.</summary>
     public double UsersAt(TimeSpan time)
@@ -55,8 +55,8 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
 
 /// <summary>A stage of a load plan.</summary>
 /// <param name="Users">Number of users at the end.</param>
-/// <param name="Length">Duration.</param>
-internal readonly record struct LoadStage(int Users, TimeSpan Length);
+/// <param name="Duration">Duration.</param>
+internal readonly record struct LoadStage(int Users, TimeSpan Duration);
 
 /// <summary>A call that users make.</summary>
 /// <param name="Name">Name in the results.</param>

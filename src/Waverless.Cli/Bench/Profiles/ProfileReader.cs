@@ -44,14 +44,14 @@ internal static class ProfileReader
     }
 
     private static LoadStage Read(string file, ProfileStage stage) =>
-        stage.Users is >= 0 and <= OpenLoop.UnderWayMax
+        stage.Users is >= 0 and <= OpenLoop.PendingMax
         && Durations.TryParse(stage.For ?? "", out var length)
         && length > TimeSpan.Zero
             ? new LoadStage(stage.Users, length)
             : throw Invalid(
                 file,
                 $"a stage has {stage.Users} users and lasts '{stage.For}'; expected 0 to "
-                    + $"{OpenLoop.UnderWayMax} users and {Durations.Expected}."
+                    + $"{OpenLoop.PendingMax} users and {Durations.Expected}."
             );
 
     private static PlannedCall Read(

@@ -18,15 +18,17 @@ internal sealed class UserLoop(LoadPlan plan, IReadOnlyList<ILoadTarget> targets
     public async Task<IReadOnlyList<LatencyRecorder>> RunAsync(CancellationToken ct)
     {
         var from = time.GetTimestamp();
-        var window = new LoadWindow(from, plan.Length);
+        var window = new LoadWindow(from, plan.Duration);
         var recorders = plan.Calls.Select(_ => new LatencyRecorder(time, window)).ToList();
         await Task.WhenAll(
-            Enumerable.Range(0, plan.UsersMax).Select(user => UseAsync(user, from, recorders, ct))
+            Enumerable
+                .Range(0, plan.UsersMax)
+                .Select(user => RunUserAsync(user, from, recorders, ct))
         );
         return recorders;
     }
 
-    private async Task UseAsync(
+    private async Task RunUserAsync(
         int user,
         long from,
         List<LatencyRecorder> recorders,
@@ -35,7 +37,7 @@ internal sealed class UserLoop(LoadPlan plan, IReadOnlyList<ILoadTarget> targets
     {
         // Seed with the user's number, so that each run of a profile selects the same calls.
         var random = new Random(user);
-        while (time.GetElapsedTime(from) is var at && at < plan.Length)
+        while (time.GetElapsedTime(from) is var at && at < plan.Duration)
         {
             if (user >= plan.UsersAt(at))
             {

@@ -86,10 +86,11 @@ internal sealed record LinePlot(string Title, PlotAxis X, PlotAxis Y, IReadOnlyL
         }
     }
 
-    private string AtX(double value) => Number(Left + (X.PlaceOf(value) * (Width - Left - Right)));
+    private string AtX(double value) =>
+        Number(Left + (X.PositionOf(value) * (Width - Left - Right)));
 
     private string AtY(double value) =>
-        Number(Top + ((1 - Y.PlaceOf(value)) * (Height - Top - Bottom)));
+        Number(Top + ((1 - Y.PositionOf(value)) * (Height - Top - Bottom)));
 
     private static string Number(double value) =>
         value.ToString("0.#", CultureInfo.InvariantCulture);

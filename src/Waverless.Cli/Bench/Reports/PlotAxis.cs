@@ -52,7 +52,7 @@ internal sealed record PlotAxis(
     }
 
     /// <summary>Returns the position of a value on the axis, from 0 to 1.</summary>
-    public double PlaceOf(double value)
+    public double PositionOf(double value)
     {
         value = Math.Clamp(value, Min, Max);
         return IsLogarithmic

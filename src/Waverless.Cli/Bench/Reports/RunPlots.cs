@@ -55,11 +55,11 @@ internal static class RunPlots
     private static LinePlot Percentiles(string workload, List<BenchRun> runs)
     {
         var lines = runs.Select(run => new PlotLine(run.Name, PointsOf(run.Latency!))).ToList();
-        var ticks = Shares.Select(share => new PlotTick(Place(share.Share), share.Text));
+        var ticks = Shares.Select(share => new PlotTick(PositionOf(share.Share), share.Text));
         var shares = new PlotAxis(
             "percentile of successful calls",
             0,
-            Place(Shares[^1].Share),
+            PositionOf(Shares[^1].Share),
             IsLogarithmic: false,
             [.. ticks]
         );
@@ -71,18 +71,18 @@ internal static class RunPlots
     /// Returns the position of a percentile on the axis. The distances between 90 %, 99 % and 99.9
     /// % are equal.
     /// </summary>
-    private static double Place(double share) => -Math.Log10(1 - share);
+    private static double PositionOf(double share) => -Math.Log10(1 - share);
 
     private static (double X, double Y)[] PointsOf(LatencySummary latency) =>
         [
-            (Place(0), latency.MinMs),
-            (Place(0.5), latency.P50Ms),
-            (Place(0.75), latency.P75Ms),
-            (Place(0.9), latency.P90Ms),
-            (Place(0.95), latency.P95Ms),
-            (Place(0.99), latency.P99Ms),
-            (Place(0.999), latency.P999Ms),
-            (Place(0.9999), latency.P9999Ms),
+            (PositionOf(0), latency.MinMs),
+            (PositionOf(0.5), latency.P50Ms),
+            (PositionOf(0.75), latency.P75Ms),
+            (PositionOf(0.9), latency.P90Ms),
+            (PositionOf(0.95), latency.P95Ms),
+            (PositionOf(0.99), latency.P99Ms),
+            (PositionOf(0.999), latency.P999Ms),
+            (PositionOf(0.9999), latency.P9999Ms),
         ];
 
     private static LinePlot Rates(List<BenchRun> runs)

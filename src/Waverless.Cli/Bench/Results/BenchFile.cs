@@ -38,11 +38,11 @@ internal sealed record BenchFile
             );
             return file is { Format: CurrentFormat }
                 ? file
-                : throw Foreign(path, $"its format is '{file?.Format}'");
+                : throw InvalidFile(path, $"its format is '{file?.Format}'");
         }
         catch (JsonException e)
         {
-            throw Foreign(path, e.Message);
+            throw InvalidFile(path, e.Message);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed record BenchFile
         File.Move(unfinished, path, overwrite: true);
     }
 
-    private static ToolException Foreign(string path, string why) =>
+    private static ToolException InvalidFile(string path, string why) =>
         new(
             ExitCode.Failed,
             "not_a_result",

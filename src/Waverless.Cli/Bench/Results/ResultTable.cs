@@ -8,7 +8,7 @@ namespace Waverless.Cli.Bench.Results;
 internal static class ResultTable
 {
     public static void Print(CommandOutput output, BenchFile file) =>
-        output.Answer(
+        output.PrintResponse(
             JsonSerializer.SerializeToElement(file, BenchJson.Default.BenchFile),
             () => Draw(file.Runs)
         );

@@ -28,7 +28,7 @@ internal sealed class CutHandler(ITransportHandler inner, CutNetwork network) : 
 
     public async ValueTask OnStreamAsync(TransportStream stream, CancellationToken ct)
     {
-        network.Begun(stream);
+        network.Register(stream);
         try
         {
             if (!network.IsCut)
@@ -38,7 +38,7 @@ internal sealed class CutHandler(ITransportHandler inner, CutNetwork network) : 
         }
         finally
         {
-            network.Ended(stream);
+            network.Unregister(stream);
         }
     }
 }

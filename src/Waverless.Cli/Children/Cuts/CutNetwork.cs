@@ -17,7 +17,7 @@ internal sealed class CutNetwork
     /// <summary>
     /// Wraps a node's transport, so that its messages are lost while the network is cut.
     /// </summary>
-    public ITransport Between(ITransport transport) => new CutTransport(transport, this);
+    public ITransport Wrap(ITransport transport) => new CutTransport(transport, this);
 
     public void Cut()
     {
@@ -31,7 +31,7 @@ internal sealed class CutNetwork
     public void Heal() => _isCut = false;
 
     /// <summary>Registers a new stream, which is aborted when the network is cut.</summary>
-    public void Begun(TransportStream stream)
+    public void Register(TransportStream stream)
     {
         _streams.TryAdd(stream, true);
         if (_isCut)
@@ -40,5 +40,5 @@ internal sealed class CutNetwork
         }
     }
 
-    public void Ended(TransportStream stream) => _streams.TryRemove(stream, out _);
+    public void Unregister(TransportStream stream) => _streams.TryRemove(stream, out _);
 }

@@ -13,7 +13,7 @@ internal sealed class CutStream : TransportStream
     public CutStream(TransportStream inner, CutNetwork network)
     {
         (_inner, _network) = (inner, network);
-        network.Begun(inner);
+        network.Register(inner);
     }
 
     public override ushort Kind => _inner.Kind;
@@ -28,7 +28,7 @@ internal sealed class CutStream : TransportStream
 
     public override ValueTask DisposeAsync()
     {
-        _network.Ended(_inner);
+        _network.Unregister(_inner);
         return _inner.DisposeAsync();
     }
 }

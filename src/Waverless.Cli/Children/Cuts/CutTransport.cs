@@ -5,7 +5,7 @@ namespace Waverless.Cli.Children.Cuts;
 /// <summary>A transport that drops all messages while the network is cut.</summary>
 internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITransport
 {
-    private static readonly TimeSpan PatienceByDefault = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
     public string Name => inner.Name;
 
@@ -20,7 +20,7 @@ internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITran
         CancellationToken ct
     ) =>
         network.IsCut
-            ? new TransportReply(await SilenceAsync(to, message.Timeout, ct))
+            ? new TransportReply(await TimeOutAsync(to, message.Timeout, ct))
             : await inner.SendAsync(to, message, ct);
 
     public ValueTask<TransportError?> PostAsync(
@@ -37,7 +37,7 @@ internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITran
     {
         if (network.IsCut)
         {
-            throw new TransportStreamException(await SilenceAsync(to, null, ct));
+            throw new TransportStreamException(await TimeOutAsync(to, null, ct));
         }
 
         return new CutStream(await inner.ConnectAsync(to, kind, ct), network);
@@ -45,7 +45,7 @@ internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITran
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 
-    private async Task<TransportError> SilenceAsync(
+    private async Task<TransportError> TimeOutAsync(
         NodeAddress to,
         TimeSpan? patience,
         CancellationToken ct
@@ -53,7 +53,7 @@ internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITran
     {
         try
         {
-            await Task.Delay(patience ?? PatienceByDefault, ct);
+            await Task.Delay(patience ?? DefaultTimeout, ct);
             return Error(TransportErrorCode.TimedOut, "no answer");
         }
         catch (OperationCanceledException)

@@ -19,17 +19,17 @@ internal sealed class AppWatcher : IDisposable
                 | NotifyFilters.LastWrite
                 | NotifyFilters.Size,
         };
-        _files.Changed += (_, change) => Changed(change.FullPath);
-        _files.Created += (_, change) => Changed(change.FullPath);
-        _files.Deleted += (_, change) => Changed(change.FullPath);
-        _files.Renamed += (_, change) => Changed(change.FullPath);
-        _files.Error += (_, _) => ChangedSomewhere();
+        _files.Changed += (_, change) => OnChanged(change.FullPath);
+        _files.Created += (_, change) => OnChanged(change.FullPath);
+        _files.Deleted += (_, change) => OnChanged(change.FullPath);
+        _files.Renamed += (_, change) => OnChanged(change.FullPath);
+        _files.Error += (_, _) => QueueAll();
         _files.EnableRaisingEvents = true;
     }
 
     public void Dispose() => _files.Dispose();
 
-    private void Changed(string file)
+    private void OnChanged(string file)
     {
         if (_apps.OwnerOf(file) is { } app)
         {
@@ -38,7 +38,7 @@ internal sealed class AppWatcher : IDisposable
     }
 
     /// <summary>Queues all apps. Called when the watcher has lost events.</summary>
-    private void ChangedSomewhere()
+    private void QueueAll()
     {
         foreach (var app in _apps.Find())
         {

@@ -17,8 +17,8 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
     private (string Stamp, bool IsGood)? _built;
     private Task _run = Task.CompletedTask;
     private bool _isRunning;
-    private bool _isAsked;
-    private bool _isGone;
+    private bool _isRequested;
+    private bool _isRemoved;
 
     /// <summary>The deployed package. Null if none is deployed yet.</summary>
     public AppPackage? Served { get; private set; }
@@ -32,7 +32,7 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
     {
         lock (_gate)
         {
-            _isAsked = true;
+            _isRequested = true;
             if (!_isRunning)
             {
                 _isRunning = true;
@@ -45,13 +45,13 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
 
     private async Task RunAsync(CancellationToken ct)
     {
-        while (TakeWish(ct))
+        while (TryTakeRequest(ct))
         {
             var began = parts.Time.GetTimestamp();
             using var held = parts.Hold(app.Name);
             try
             {
-                await LookAsync(began, ct);
+                await ReloadOnceAsync(began, ct);
             }
             catch (AppRejectedException rejected)
             {
@@ -68,36 +68,36 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
         }
     }
 
-    private bool TakeWish(CancellationToken ct)
+    private bool TryTakeRequest(CancellationToken ct)
     {
         lock (_gate)
         {
-            _isRunning = _isAsked && !ct.IsCancellationRequested;
-            _isAsked = false;
+            _isRunning = _isRequested && !ct.IsCancellationRequested;
+            _isRequested = false;
             return _isRunning;
         }
     }
 
     /// <summary>Builds the app if necessary, checks it, and deploys it if it has changed.</summary>
-    private async Task LookAsync(long began, CancellationToken ct)
+    private async Task ReloadOnceAsync(long began, CancellationToken ct)
     {
         if (!AppFolders.IsApp(app.Path))
         {
-            if (Served is not null && !_isGone)
+            if (Served is not null && !_isRemoved)
             {
-                Tell(
+                WriteLog(
                     LogKind.Warning,
                     "no longer has an app.yaml; it keeps running until the tool stops"
                 );
             }
 
-            _isGone = true;
+            _isRemoved = true;
             return;
         }
 
-        _isGone = false;
+        _isRemoved = false;
         var build = AppBuild.Of(app, parts.Builds);
-        if (build is not null && !await IsBuiltAsync(build, ct))
+        if (build is not null && !await TryBuildAsync(build, ct))
         {
             return;
         }
@@ -115,14 +115,14 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
         await parts.DeployAsync(package, ct);
         var verb = Served is null ? "deployed" : "reloaded";
         Served = package;
-        Tell(LogKind.Information, verb, parts.Time.GetElapsedTime(began).TotalMilliseconds);
+        WriteLog(LogKind.Information, verb, parts.Time.GetElapsedTime(began).TotalMilliseconds);
     }
 
     /// <summary>
     /// Builds the app if its sources have changed since the last build. Returns whether the build
     /// succeeded.
     /// </summary>
-    private async Task<bool> IsBuiltAsync(AppBuild build, CancellationToken ct)
+    private async Task<bool> TryBuildAsync(AppBuild build, CancellationToken ct)
     {
         var stamp = SourceStamp.Of(app);
         if (_built is { } before ? before.Stamp == stamp : !build.IsMissing)
@@ -134,7 +134,7 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
         var failure = await parts.BuildAsync(
             () =>
             {
-                Tell(LogKind.Information, $"building: {string.Join(' ', build.CommandLine)}");
+                WriteLog(LogKind.Information, $"building: {string.Join(' ', build.CommandLine)}");
                 return build.RunAsync(app, ct);
             },
             ct
@@ -149,8 +149,11 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
     }
 
     private void Fail(string why) =>
-        Tell(LogKind.Failure, Served is null ? why : why + "\nThe previous version keeps running.");
+        WriteLog(
+            LogKind.Failure,
+            Served is null ? why : why + "\nThe previous version keeps running."
+        );
 
-    private void Tell(LogKind kind, string text, double? ms = null) =>
+    private void WriteLog(LogKind kind, string text, double? ms = null) =>
         parts.Log.Add(new LogEntry(parts.Time.GetUtcNow(), kind, app.Name, text, ms));
 }

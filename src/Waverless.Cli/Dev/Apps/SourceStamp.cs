@@ -12,7 +12,7 @@ namespace Waverless.Cli.Dev.Apps;
 internal static class SourceStamp
 {
     /// <summary>Folders with build results, dependencies or static files.</summary>
-    private static readonly HashSet<string> NoSources = new(StringComparer.Ordinal)
+    private static readonly HashSet<string> IgnoredFolders = new(StringComparer.Ordinal)
     {
         "bin",
         "files",
@@ -49,7 +49,7 @@ internal static class SourceStamp
 
             if (entry is DirectoryInfo below)
             {
-                if (!NoSources.Contains(entry.Name))
+                if (!IgnoredFolders.Contains(entry.Name))
                 {
                     Add(hash, below, isRoot: false);
                 }

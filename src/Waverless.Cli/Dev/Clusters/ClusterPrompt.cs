@@ -19,7 +19,7 @@ internal sealed class ClusterPrompt(DevCluster cluster, CommandOutput output)
             var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             try
             {
-                await ObeyAsync(words, ct);
+                await ExecuteAsync(words, ct);
             }
             catch (ToolException failure)
             {
@@ -28,7 +28,7 @@ internal sealed class ClusterPrompt(DevCluster cluster, CommandOutput output)
         }
     }
 
-    private async Task ObeyAsync(string[] words, CancellationToken ct)
+    private async Task ExecuteAsync(string[] words, CancellationToken ct)
     {
         switch (words)
         {
@@ -38,15 +38,15 @@ internal sealed class ClusterPrompt(DevCluster cluster, CommandOutput output)
                 PrintNodes();
                 return;
             case [var verb, var number] when NodeOf(number) is { } node:
-                await ObeyAsync(verb, node, ct);
+                await ExecuteAsync(verb, node, ct);
                 output.Note($"Node {node}: {cluster.StateOf(node)}.");
                 return;
             default:
-                throw NotUnderstood(string.Join(' ', words));
+                throw UnknownCommand(string.Join(' ', words));
         }
     }
 
-    private Task ObeyAsync(string verb, int node, CancellationToken ct)
+    private Task ExecuteAsync(string verb, int node, CancellationToken ct)
     {
         switch (verb)
         {
@@ -64,7 +64,7 @@ internal sealed class ClusterPrompt(DevCluster cluster, CommandOutput output)
             case "heal":
                 return cluster.HealAsync(node, ct);
             default:
-                throw NotUnderstood(verb);
+                throw UnknownCommand(verb);
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class ClusterPrompt(DevCluster cluster, CommandOutput output)
         output.Table(table);
     }
 
-    private ToolException NotUnderstood(string words) =>
+    private ToolException UnknownCommand(string words) =>
         ToolException.Usage(
             $"Unknown command '{words}'; expected {Usage}, with N from 1 to {cluster.Count}."
         );

@@ -96,7 +96,7 @@ internal sealed class DevCluster : IDevNodes
     {
         foreach (var node in _nodes.OfType<NodeProcess>())
         {
-            await node.OrderAsync(ChildNode.Serve, ct);
+            await node.SendCommandAsync(ChildNode.Serve, ct);
         }
 
         // A restarted node does not wait for a deployment, because its data folder already contains
@@ -128,22 +128,22 @@ internal sealed class DevCluster : IDevNodes
         _nodes[node - 1] = await NodeProcess.StartAsync(_settings[node - 1], _log, ct);
     }
 
-    public async Task KillAsync(int node) => await Running(node).KillAsync();
+    public async Task KillAsync(int node) => await GetRunning(node).KillAsync();
 
-    public void Pause(int node) => Running(node).Pause();
+    public void Pause(int node) => GetRunning(node).Pause();
 
-    public async Task ResumeAsync(int node) => await Running(node).ResumeAsync();
+    public async Task ResumeAsync(int node) => await GetRunning(node).ResumeAsync();
 
     /// <summary>Cuts the network between a node and all others. All nodes keep running.</summary>
     public async Task CutAsync(int node, CancellationToken ct)
     {
-        await Answering(node).OrderAsync(ChildNode.Cut, ct);
+        await GetResponsive(node).SendCommandAsync(ChildNode.Cut, ct);
         _cut.Add(node);
     }
 
     public async Task HealAsync(int node, CancellationToken ct)
     {
-        await Answering(node).OrderAsync(ChildNode.Heal, ct);
+        await GetResponsive(node).SendCommandAsync(ChildNode.Heal, ct);
         _cut.Remove(node);
     }
 
@@ -155,7 +155,7 @@ internal sealed class DevCluster : IDevNodes
         );
     }
 
-    private NodeProcess Running(int node) =>
+    private NodeProcess GetRunning(int node) =>
         _nodes[node - 1] is { IsRunning: true } process
             ? process
             : throw new ToolException(
@@ -164,8 +164,8 @@ internal sealed class DevCluster : IDevNodes
                 $"Node {node} is stopped. Type 'start {node}' to start it."
             );
 
-    private NodeProcess Answering(int node) =>
-        Running(node) is { IsPaused: false } process
+    private NodeProcess GetResponsive(int node) =>
+        GetRunning(node) is { IsPaused: false } process
             ? process
             : throw new ToolException(
                 ExitCode.Failed,

@@ -35,14 +35,14 @@ internal sealed class CallListener : IDisposable
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        _listener.SetMeasurementEventCallback<double>(Hear);
+        _listener.SetMeasurementEventCallback<double>(OnMeasurement);
     }
 
     public void Begin() => _listener.Start();
 
     public void Dispose() => _listener.Dispose();
 
-    private void Hear(
+    private void OnMeasurement(
         Instrument instrument,
         double seconds,
         ReadOnlySpan<KeyValuePair<string, object?>> tags,

@@ -11,27 +11,27 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     /// <summary>Maximum number of lines per update. Further lines are only counted.</summary>
     public const int LinesMax = 100;
 
-    private static readonly TimeSpan ShowEvery = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// Maximum time for which log lines are held back before they are printed. If a failure message
     /// quotes a line during this time, the line is not printed separately.
     /// </summary>
-    private static readonly TimeSpan HoldMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxHoldDuration = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly CommandOutput _output;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly Dictionary<LogLineKey, LogLine> _lines = [];
-    private long _more;
+    private long _omitted;
     private readonly HashSet<string> _held = new(StringComparer.Ordinal);
-    private bool _isOver;
+    private bool _isDisposed;
 
     public LiveLog(CommandOutput output, TimeProvider time)
     {
         (_output, _time) = (output, time);
-        _timer = time.CreateTimer(_ => Show(isLast: false), null, ShowEvery, ShowEvery);
+        _timer = time.CreateTimer(_ => Flush(isLast: false), null, FlushInterval, FlushInterval);
     }
 
     public void Add(LogEntry entry)
@@ -39,7 +39,7 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
         var key = new LogLineKey(entry.Kind, entry.Node, entry.Source, entry.Text);
         lock (_gate)
         {
-            if (_isOver)
+            if (_isDisposed)
             {
                 return;
             }
@@ -51,7 +51,7 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
 
             if (_lines.TryGetValue(key, out var line))
             {
-                line.Again(entry.Ms);
+                line.AddRepeat(entry.Ms);
             }
             else if (_lines.Count < (entry.Kind == LogKind.Failure ? 2 * LinesMax : LinesMax))
             {
@@ -59,17 +59,17 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
             }
             else
             {
-                _more++;
+                _omitted++;
             }
         }
     }
 
     /// <summary>Prints all entries that have not been printed yet.</summary>
-    public void Show() => Show(isLast: true);
+    public void Flush() => Flush(isLast: true);
 
     /// <summary>
     /// Delays an app's log entries until the returned object is disposed, for at most
-    /// <see cref="HoldMax"/> each. Failures are not delayed, so a failed reload prints its error
+    /// <see cref="MaxHoldDuration"/> each. Failures are not delayed, so a failed reload prints its error
     /// before the process's last output.
     /// </summary>
     public IDisposable Hold(string app)
@@ -79,23 +79,23 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
             _held.Add(app);
         }
 
-        return new Held(this, app);
+        return new HoldScope(this, app);
     }
 
     /// <summary>Prints the remaining entries and ignores all later ones.</summary>
     public async ValueTask DisposeAsync()
     {
         await _timer.DisposeAsync();
-        Show();
+        Flush();
         lock (_gate)
         {
-            _isOver = true;
+            _isDisposed = true;
         }
     }
 
-    private void Show(bool isLast)
+    private void Flush(bool isLast)
     {
-        var until = _time.GetUtcNow() - HoldMax;
+        var until = _time.GetUtcNow() - MaxHoldDuration;
         lock (_gate)
         {
             var lines = _lines
@@ -117,11 +117,11 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
                 }
             }
 
-            _more += Math.Max(0, lines.Count - LinesMax);
-            if (_more > 0 && lines.Count > 0)
+            _omitted += Math.Max(0, lines.Count - LinesMax);
+            if (_omitted > 0 && lines.Count > 0)
             {
-                _output.Note($"... and {_more} more.");
-                _more = 0;
+                _output.Note($"... and {_omitted} more.");
+                _omitted = 0;
             }
         }
     }
@@ -141,7 +141,7 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
         }
     }
 
-    private sealed class Held(LiveLog log, string app) : IDisposable
+    private sealed class HoldScope(LiveLog log, string app) : IDisposable
     {
         public void Dispose()
         {

@@ -16,7 +16,7 @@ internal sealed class LogLine(LogEntry first)
 
     public LogEntry First => first;
 
-    public void Again(double? ms)
+    public void AddRepeat(double? ms)
     {
         _count++;
         _totalMs += ms ?? 0;
@@ -46,7 +46,7 @@ internal sealed class LogLine(LogEntry first)
             new Phrase(first.Node is { } node ? $"node {node} " : "", Tone.Quiet),
             new Phrase($"{first.Source} ", Tone.Strong),
             new Phrase(text[0], first.Kind == LogKind.Failure ? Tone.Bad : Tone.Plain),
-            new Phrase(TimesAndLength(), Tone.Quiet)
+            new Phrase(CountAndDuration(), Tone.Quiet)
         );
         foreach (var line in text.Skip(1))
         {
@@ -59,7 +59,7 @@ internal sealed class LogLine(LogEntry first)
         }
     }
 
-    private string TimesAndLength() =>
+    private string CountAndDuration() =>
         (_count > 1 ? $" x{_count}" : "")
         + (first.Ms is null ? "" : $" {Units.Duration(_totalMs / _count)}");
 }

@@ -9,12 +9,18 @@ namespace Waverless.Cli.Dev.Logs;
 internal sealed class RequestLog(ILogSink sink, TimeProvider time)
 {
     /// <summary>Paths of the node itself, which are not logged.</summary>
-    private static readonly string[] Own = ["/_waverless", "/appmgmt", "/health", "/metrics"];
+    private static readonly string[] IgnoredPaths =
+    [
+        "/_waverless",
+        "/appmgmt",
+        "/health",
+        "/metrics",
+    ];
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         var path = context.Request.Path;
-        if (Own.Any(own => path.StartsWithSegments(own, StringComparison.Ordinal)))
+        if (IgnoredPaths.Any(own => path.StartsWithSegments(own, StringComparison.Ordinal)))
         {
             await next(context);
             return;

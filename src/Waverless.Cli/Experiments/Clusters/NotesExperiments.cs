@@ -64,7 +64,7 @@ internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
         {
             Callers = WarmUpCallers,
             WarmUp = TimeSpan.Zero,
-            Length = load.Length / 4,
+            Duration = load.Duration / 4,
         };
         foreach (var (workload, scheduler) in plan)
         {
@@ -105,7 +105,7 @@ internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
         CancellationToken ct
     )
     {
-        using var progress = new ProgressLine(terminal, name, load.WarmUp + load.Length);
+        using var progress = new ProgressLine(terminal, name, load.WarmUp + load.Duration);
         return await new LoadRun(mix, nodes.Usage, terminal.Time).RunAsync(load, ct);
     }
 

@@ -59,7 +59,7 @@ internal sealed class NotesNodes : IAsyncDisposable
     /// <summary>Changes the scheduler of all nodes.</summary>
     public Task SelectAsync(string scheduler, CancellationToken ct) =>
         Task.WhenAll(
-            _nodes.Select(node => node.OrderAsync($"{ChildNode.Schedule} {scheduler}", ct))
+            _nodes.Select(node => node.SendCommandAsync($"{ChildNode.Schedule} {scheduler}", ct))
         );
 
     public async ValueTask DisposeAsync()

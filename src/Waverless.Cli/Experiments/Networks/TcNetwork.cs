@@ -10,7 +10,7 @@ namespace Waverless.Cli.Experiments.Networks;
 /// </summary>
 internal sealed class TcNetwork : ILimitedNetwork
 {
-    private const string Card = "eth0";
+    private const string InterfaceName = "eth0";
     private const int Port = 2500;
     private const int MinBurstBytes = 4 << 10;
 
@@ -74,7 +74,7 @@ internal sealed class TcNetwork : ILimitedNetwork
         {
             var fields = File.ReadLines($"/proc/{node.ProcessId}/net/dev")
                 .Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
-                .First(fields => fields[0] == Card);
+                .First(fields => fields[0] == InterfaceName);
             return long.Parse(fields[SentBytesField], CultureInfo.InvariantCulture);
         });
 
@@ -103,18 +103,19 @@ internal sealed class TcNetwork : ILimitedNetwork
         _nodes.Add(node);
         var port = $"port{_nodes.Count}";
         await _bridge.RunAsync(
-            $"ip link add name {port} type veth peer name {Card} netns {node.ProcessId}",
+            $"ip link add name {port} type veth peer name {InterfaceName} netns {node.ProcessId}",
             ct
         );
         await _bridge.RunAsync($"ip link set dev {port} master lan up", ct);
-        await node.RunAsync($"ip address add {address}/24 dev {Card}", ct);
-        await node.RunAsync($"ip link set dev {Card} up", ct);
+        await node.RunAsync($"ip address add {address}/24 dev {InterfaceName}", ct);
+        await node.RunAsync($"ip link set dev {InterfaceName} up", ct);
         await node.RunAsync("ip link set dev lo up", ct);
 
         // The sender's network interface limits the bandwidth. The receiver's bridge port adds the delay.
         var burst = Math.Max(MinBurstBytes, Limits.BytesPerSecond / 1_000);
         await node.RunAsync(
-            $"tc qdisc add dev {Card} root tbf rate {Limits.BandwidthText} burst {burst} latency 70ms",
+            $"tc qdisc add dev {InterfaceName} root tbf rate {Limits.BandwidthText} "
+                + $"burst {burst} latency 70ms",
             ct
         );
         if (Limits.Delay > TimeSpan.Zero)

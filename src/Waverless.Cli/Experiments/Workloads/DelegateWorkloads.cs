@@ -16,8 +16,12 @@ internal static class DelegateWorkloads
 
     public static void Add(IWaverlessBuilder waverless) =>
         waverless
-            .AddFunction($"{App}/hello", Answer(_ => new("hello world")), f => f.Post())
-            .AddFunction($"{App}/split", Answer(SplitAsync), f => f.Post().Writes(WordCount.Slices))
+            .AddFunction($"{App}/hello", WithResponse(_ => new("hello world")), f => f.Post())
+            .AddFunction(
+                $"{App}/split",
+                WithResponse(SplitAsync),
+                f => f.Post().Writes(WordCount.Slices)
+            )
             .AddFunction(
                 $"{App}/count",
                 Run(context =>
@@ -46,7 +50,7 @@ internal static class DelegateWorkloads
         return await WordCount.SplitAsync(text.ToArray(), new Keys(context));
     }
 
-    private static Func<FunctionContext, ValueTask<InvocationResult>> Answer(
+    private static Func<FunctionContext, ValueTask<InvocationResult>> WithResponse(
         Func<FunctionContext, ValueTask<string>> function
     ) => async context => context.AnswerText(await function(context));
 

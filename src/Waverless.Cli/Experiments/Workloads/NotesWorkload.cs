@@ -139,7 +139,7 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
                 var (text, _) = await SendAsync(node, call, ct);
                 return text.Contains(expected, StringComparison.Ordinal)
                     ? text
-                    : throw Wrong(
+                    : throw BadResponse(
                         call,
                         $"returned '{text}'; expected a response with '{expected}'"
                     );
@@ -186,14 +186,17 @@ internal sealed record NotesWorkload(string Name, IReadOnlyList<HttpCall> Calls)
             response.Headers.TryGetValues("Set-Cookie", out var cookies);
             return response.IsSuccessStatusCode
                 ? (text, cookies?.First())
-                : throw Wrong(call, $"returned status {(int)response.StatusCode} and '{text}'");
+                : throw BadResponse(
+                    call,
+                    $"returned status {(int)response.StatusCode} and '{text}'"
+                );
         }
         catch (HttpRequestException e)
         {
-            throw Wrong(call, $"failed: {e.Message.TrimEnd('.')}");
+            throw BadResponse(call, $"failed: {e.Message.TrimEnd('.')}");
         }
     }
 
-    private static ToolException Wrong(HttpCall call, string what) =>
+    private static ToolException BadResponse(HttpCall call, string what) =>
         new(ExitCode.Failed, "wrong_answer", $"{call.Method} {call.Url.PathAndQuery} {what}.");
 }

@@ -27,7 +27,7 @@ internal static class WordCount
         var count = 0;
         while (!text.IsEmpty)
         {
-            var length = Cut(text.Span);
+            var length = NextSliceLength(text.Span);
             await keys.SetAsync($"{SlicePrefix}{count++}", text[..length]);
             text = text[length..];
         }
@@ -61,7 +61,7 @@ internal static class WordCount
     /// <summary>
     /// Returns the length of the next slice, which ends after a complete word if possible.
     /// </summary>
-    private static int Cut(ReadOnlySpan<byte> text)
+    private static int NextSliceLength(ReadOnlySpan<byte> text)
     {
         if (text.Length <= SliceBytes)
         {

@@ -24,8 +24,8 @@ internal static class MembershipCodec
         }
 
         writer.Record(message.From);
-        writer.Number((ulong)message.News.Count);
-        foreach (var record in message.News)
+        writer.Number((ulong)message.Updates.Count);
+        foreach (var record in message.Updates)
         {
             writer.Record(record);
         }
@@ -86,8 +86,8 @@ internal static class MembershipCodec
             || (hasSubject == 1 && !reader.TryAddress(out subject))
             || !reader.TryRecord(out var from)
             || from.Health is not (MemberHealth.Alive or MemberHealth.Left)
-            || !TryNews(ref reader, out var news)
-            || !TryLoads(ref reader, out var loads)
+            || !TryReadUpdates(ref reader, out var news)
+            || !TryReadLoads(ref reader, out var loads)
         )
         {
             return null;
@@ -98,12 +98,12 @@ internal static class MembershipCodec
             Sequence = sequence,
             Boot = boot,
             Subject = subject,
-            News = news,
+            Updates = news,
             Loads = loads,
         };
     }
 
-    private static bool TryNews(ref MembershipReader reader, out MemberRecord[] news)
+    private static bool TryReadUpdates(ref MembershipReader reader, out MemberRecord[] news)
     {
         news = [];
         if (!reader.TryCount(out var count))
@@ -125,7 +125,7 @@ internal static class MembershipCodec
         return true;
     }
 
-    private static bool TryLoads(
+    private static bool TryReadLoads(
         ref MembershipReader reader,
         out KeyValuePair<NodeId, LoadReport>[] loads
     )

@@ -23,7 +23,7 @@ internal sealed record MembershipMessage(MemberRecord From)
     /// </summary>
     public NodeAddress? Subject { get; init; }
 
-    public IReadOnlyList<MemberRecord> News { get; init; } = [];
+    public IReadOnlyList<MemberRecord> Updates { get; init; } = [];
 
     public IReadOnlyList<KeyValuePair<NodeId, LoadReport>> Loads { get; init; } = [];
 }

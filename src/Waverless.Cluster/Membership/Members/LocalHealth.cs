@@ -13,9 +13,9 @@ internal sealed class LocalHealth
     /// <summary>Current score. 0 means that no responses were missed lately.</summary>
     public int Score { get; private set; }
 
-    public void Better() => Score = Math.Max(0, Score - 1);
+    public void Improve() => Score = Math.Max(0, Score - 1);
 
-    public void Worse(int by = 1) => Score = Math.Min(ScoreMax, Score + by);
+    public void Degrade(int by = 1) => Score = Math.Min(ScoreMax, Score + by);
 
-    public TimeSpan Stretch(TimeSpan time) => time * (Score + 1);
+    public TimeSpan Scale(TimeSpan time) => time * (Score + 1);
 }

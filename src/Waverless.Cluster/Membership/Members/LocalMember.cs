@@ -22,20 +22,20 @@ internal sealed class LocalMember(ulong boot, MemberProfile profile)
     /// Refutes another node's report that this node is suspected or has failed, by raising this
     /// node's incarnation above the reported one.
     /// </summary>
-    public void Object(MemberRecord claim) =>
+    public void Refute(MemberRecord claim) =>
         Record = Record with { Incarnation = claim.Incarnation + 1 };
 
     /// <summary>
     /// Sets this node's boot number to <paramref name="other"/> + 1, where <paramref name="other"/>
     /// is the boot number of an earlier process with the same node id.
     /// </summary>
-    public void Outbid(ulong other)
+    public void RaiseBoot(ulong other)
     {
         Record = Record with { Boot = other + 1, Incarnation = 0 };
         Load = Load is null ? null : Load with { Boot = Record.Boot };
     }
 
-    public void Yield() => IsReplaced = true;
+    public void MarkReplaced() => IsReplaced = true;
 
     public void Change(MemberProfile next) =>
         Record = Record with { Incarnation = Record.Incarnation + 1, Profile = next };

@@ -26,5 +26,5 @@ internal sealed record Member(
         State is MemberState.Alive or MemberState.Leaving or MemberState.Suspect;
 
     /// <summary>Whether the member accepts new invocations.</summary>
-    public bool TakesWork => State is MemberState.Alive;
+    public bool AcceptsWork => State is MemberState.Alive;
 }

@@ -15,7 +15,7 @@ internal sealed class MemberClaims(
     IMembershipOutput output
 )
 {
-    private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReprobeInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<MemberEntry> _suspects = [];
 
@@ -25,7 +25,7 @@ internal sealed class MemberClaims(
     public long Ignored { get; private set; }
 
     /// <summary>Callback that probes a member which is marked as down but may be running.</summary>
-    public Action<TimeSpan, MemberEntry>? TryAgain { get; set; }
+    public Action<TimeSpan, MemberEntry>? Reprobe { get; set; }
 
     /// <summary>Processes a claim about the state of a member.</summary>
     /// <param name="now">The current time.</param>
@@ -35,19 +35,19 @@ internal sealed class MemberClaims(
     /// down, because the sender may be the disconnected node.
     /// </param>
     /// <param name="why">The source of the claim, for the log.</param>
-    public void Take(TimeSpan now, MemberRecord claim, bool accuses, string why)
+    public void Process(TimeSpan now, MemberRecord claim, bool accuses, string why)
     {
         if (claim.Id == self.Id)
         {
-            TakeOfSelf(claim);
+            ProcessSelfClaim(claim);
         }
         else if (!table.TryGet(claim.Id, out var entry))
         {
-            Meet(now, claim, why);
+            AddMember(now, claim, why);
         }
         else if (!accuses && claim.Health is MemberHealth.Suspect or MemberHealth.Out)
         {
-            NoteSign(now, entry, claim);
+            ProbeIfAlive(now, entry, claim);
         }
         else if (claim.Overrides(entry.Record))
         {
@@ -55,8 +55,8 @@ internal sealed class MemberClaims(
         }
         else
         {
-            NoteSign(now, entry, claim);
-            Share(entry, claim);
+            ProbeIfAlive(now, entry, claim);
+            ConfirmSuspicion(entry, claim);
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class MemberClaims(
         for (var i = _suspects.Count - 1; i >= 0; i--)
         {
             var entry = _suspects[i];
-            if (entry.Suspicion!.Ends <= now)
+            if (entry.Suspicion!.Deadline <= now)
             {
                 var gone = entry.Record with { Health = MemberHealth.Out, By = self.Id };
                 Apply(now, entry, gone, "the node did not refute the suspicion in time");
@@ -85,7 +85,7 @@ internal sealed class MemberClaims(
             var due = TimeSpan.MaxValue;
             foreach (var entry in _suspects)
             {
-                due = entry.Suspicion!.Ends is var ends && ends < due ? ends : due;
+                due = entry.Suspicion!.Deadline is var ends && ends < due ? ends : due;
             }
 
             return due;
@@ -93,9 +93,9 @@ internal sealed class MemberClaims(
     }
 
     /// <summary>Announces the current record of this node to all members.</summary>
-    public void Announce() => messenger.News.Add(self.Id, self.Record);
+    public void Announce() => messenger.Updates.Add(self.Id, self.Record);
 
-    private void TakeOfSelf(MemberRecord claim)
+    private void ProcessSelfClaim(MemberRecord claim)
     {
         var record = self.Record;
         if (self.HasLeft || claim.Boot < record.Boot)
@@ -105,20 +105,20 @@ internal sealed class MemberClaims(
 
         if (claim.Boot > record.Boot)
         {
-            if (!BootConflict.IsOver(claim, record))
+            if (!BootConflict.HasEnded(claim, record))
             {
-                self.Yield();
+                self.MarkReplaced();
                 output.Replaced(claim);
                 return;
             }
 
-            self.Outbid(claim.Boot);
+            self.RaiseBoot(claim.Boot);
         }
         else if (claim.Overrides(record))
         {
-            self.Object(claim);
-            health.Worse();
-            output.Objected(claim);
+            self.Refute(claim);
+            health.Degrade();
+            output.SelfRefuted(claim);
         }
         else
         {
@@ -129,7 +129,7 @@ internal sealed class MemberClaims(
         Announce();
     }
 
-    private void Meet(TimeSpan now, MemberRecord claim, string why)
+    private void AddMember(TimeSpan now, MemberRecord claim, string why)
     {
         if (table.Count + 1 >= options.MembersMax)
         {
@@ -143,7 +143,7 @@ internal sealed class MemberClaims(
         if (claim.IsPresent)
         {
             order.Add(claim.Id);
-            messenger.News.Add(claim.Id, claim);
+            messenger.Updates.Add(claim.Id, claim);
         }
 
         output.Changed(null, claim, why);
@@ -164,7 +164,7 @@ internal sealed class MemberClaims(
         }
 
         Suspect(now, entry, claim);
-        messenger.News.Add(claim.Id, claim);
+        messenger.Updates.Add(claim.Id, claim);
         output.Changed(before, claim, why);
     }
 
@@ -183,34 +183,34 @@ internal sealed class MemberClaims(
 
         _suspects.Add(entry);
 
-        var sharers = Math.Min(options.SuspicionSharers, table.Present - 1);
+        var sharers = Math.Min(options.SuspicionConfirmations, table.Present - 1);
         var scale = Math.Max(1, Math.Log10(table.Count + 1) / Math.Log10(51));
         entry.Suspicion = new Suspicion(
             now,
-            options.SuspicionLow * scale,
-            options.SuspicionHigh * scale,
+            options.MinSuspicionTimeout * scale,
+            options.MaxSuspicionTimeout * scale,
             sharers
         );
-        entry.Suspicion.Share(claim.By);
+        entry.Suspicion.Confirm(claim.By);
 
         // Only a random subset of the nodes probes the suspected node ahead of the regular schedule.
         // A few probes are enough to confirm or refute the suspicion quickly.
-        if (claim.By != self.Id && random.Next(table.Count) < 2 * options.SuspicionSharers)
+        if (claim.By != self.Id && random.Next(table.Count) < 2 * options.SuspicionConfirmations)
         {
-            order.Hurry(entry.Id);
+            order.Prioritize(entry.Id);
         }
     }
 
-    private void Share(MemberEntry entry, MemberRecord claim)
+    private void ConfirmSuspicion(MemberEntry entry, MemberRecord claim)
     {
         if (
             claim.Health == MemberHealth.Suspect
             && entry.Suspicion is { } suspicion
-            && claim.IsSameMoment(entry.Record)
-            && suspicion.Share(claim.By)
+            && claim.IsSameIncarnation(entry.Record)
+            && suspicion.Confirm(claim.By)
         )
         {
-            messenger.News.Add(claim.Id, claim);
+            messenger.Updates.Add(claim.Id, claim);
         }
     }
 
@@ -218,17 +218,17 @@ internal sealed class MemberClaims(
     /// Tries to reach a member if this node has marked it as down but another node reports it as
     /// running.
     /// </summary>
-    private void NoteSign(TimeSpan now, MemberEntry entry, MemberRecord claim)
+    private void ProbeIfAlive(TimeSpan now, MemberEntry entry, MemberRecord claim)
     {
         if (
             entry.Record.Health == MemberHealth.Out
             && claim.IsPresent
-            && claim.IsSameMoment(entry.Record)
-            && entry.TryAfter <= now
+            && claim.IsSameIncarnation(entry.Record)
+            && entry.NextPingAt <= now
         )
         {
-            entry.TryAfter = now + TryAgainAfter;
-            TryAgain?.Invoke(now, entry);
+            entry.NextPingAt = now + ReprobeInterval;
+            Reprobe?.Invoke(now, entry);
         }
     }
 }
@@ -244,6 +244,6 @@ internal static class BootConflict
     /// If the other process has ended, this node raises its own boot number. Otherwise, this node
     /// stops.
     /// </remarks>
-    public static bool IsOver(MemberRecord other, MemberRecord self) =>
+    public static bool HasEnded(MemberRecord other, MemberRecord self) =>
         other.Profile.Address == self.Profile.Address || !other.IsPresent;
 }

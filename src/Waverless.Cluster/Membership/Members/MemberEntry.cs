@@ -17,12 +17,12 @@ internal sealed class MemberEntry(MemberRecord record, TimeSpan now)
     public LoadReport? Load { get; set; }
 
     /// <summary>Earliest time for the next ping outside of the regular probes.</summary>
-    public TimeSpan TryAfter { get; set; }
+    public TimeSpan NextPingAt { get; set; }
 
     /// <summary>
     /// Earliest time for the next unscheduled exchange of membership views with this member.
     /// </summary>
-    public TimeSpan ExchangeAfter { get; set; }
+    public TimeSpan NextExchangeAt { get; set; }
 
     public bool IsPresent => Record.IsPresent;
 

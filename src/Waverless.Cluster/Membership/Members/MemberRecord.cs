@@ -46,7 +46,7 @@ internal sealed record MemberRecord(
     public MemberRecord? IfAccused => Health == MemberHealth.Alive ? null : this;
 
     /// <summary>Returns whether both records have the same boot number and incarnation.</summary>
-    public bool IsSameMoment(MemberRecord other) =>
+    public bool IsSameIncarnation(MemberRecord other) =>
         Boot == other.Boot && Incarnation == other.Incarnation;
 
     /// <summary>

@@ -8,35 +8,35 @@ namespace Waverless.Cluster.Membership;
 internal sealed class Suspicion
 {
     private readonly HashSet<NodeId> _by = [];
-    private readonly int _sharersMax;
+    private readonly int _confirmationsMax;
 
     public Suspicion(TimeSpan since, TimeSpan low, TimeSpan high, int sharersMax)
     {
-        (Since, Low, High, _sharersMax) = (since, low, high, sharersMax);
+        (Since, MinTimeout, MaxTimeout, _confirmationsMax) = (since, low, high, sharersMax);
     }
 
     public TimeSpan Since { get; }
 
-    public TimeSpan Low { get; }
+    public TimeSpan MinTimeout { get; }
 
-    public TimeSpan High { get; }
+    public TimeSpan MaxTimeout { get; }
 
     /// <summary>
     /// Time at which the suspected member is declared failed. The more nodes suspect the member, the
     /// earlier this time is.
     /// </summary>
-    public TimeSpan Ends
+    public TimeSpan Deadline
     {
         get
         {
-            if (_sharersMax <= 0)
+            if (_confirmationsMax <= 0)
             {
-                return Since + High;
+                return Since + MaxTimeout;
             }
 
-            var shared = Math.Log(Math.Max(1, _by.Count)) / Math.Log(_sharersMax + 1);
-            var lasts = High - (High - Low) * Math.Min(1, shared);
-            return Since + (lasts > Low ? lasts : Low);
+            var shared = Math.Log(Math.Max(1, _by.Count)) / Math.Log(_confirmationsMax + 1);
+            var lasts = MaxTimeout - (MaxTimeout - MinTimeout) * Math.Min(1, shared);
+            return Since + (lasts > MinTimeout ? lasts : MinTimeout);
         }
     }
 
@@ -44,5 +44,5 @@ internal sealed class Suspicion
     /// Records that another node also suspects the member. Returns false if that node is already
     /// recorded, or if further nodes cannot shorten the timeout.
     /// </summary>
-    public bool Share(NodeId by) => _by.Count <= _sharersMax && _by.Add(by);
+    public bool Confirm(NodeId by) => _by.Count <= _confirmationsMax && _by.Add(by);
 }

@@ -45,13 +45,13 @@ internal sealed class ClusterDeparture(
                 );
             }
 
-            if (homes.Map.SharesOf(node) == 0 && !IsPresent(node))
+            if (homes.Map.ShardCountOf(node) == 0 && !IsPresent(node))
             {
                 // The leaving node is down and cannot mark itself as left, so this node does that.
                 await TryChangeAsync(node, State.Leaving, State.Left, ct);
             }
 
-            await Task.Delay(MoveLimits.LeaveLook, time, ct);
+            await Task.Delay(MoveLimits.LeaveCheckInterval, time, ct);
         }
     }
 
@@ -93,11 +93,11 @@ internal sealed class ClusterDeparture(
                 return;
             }
 
-            if (homes.Map.SharesOf(node) > 0 && !IsPresent(node))
+            if (homes.Map.ShardCountOf(node) > 0 && !IsPresent(node))
             {
                 throw new LeaveException(
                     LeaveError.Away,
-                    $"Node {node} is down and owns {homes.Map.SharesOf(node)} of {Shards.Count} "
+                    $"Node {node} is down and owns {homes.Map.ShardCountOf(node)} of {Shards.Count} "
                         + "shards. Start the node, and then drain it again."
                 );
             }
@@ -113,14 +113,14 @@ internal sealed class ClusterDeparture(
         members.Current.Members.Any(member => member.Id == node && member.IsPresent);
 
     private Task<State> StateOfAsync(NodeId node, CancellationToken ct) =>
-        AskAsync(async () => (await FindAsync(node, ct)).Entry.State);
+        WrapErrorsAsync(async () => (await FindAsync(node, ct)).Entry.State);
 
     /// <summary>
     /// Changes the state of a node. Returns false if a concurrent change of a member record
     /// prevented the update.
     /// </summary>
     private Task<bool> TryChangeAsync(NodeId node, State from, State to, CancellationToken ct) =>
-        AskAsync(async () =>
+        WrapErrorsAsync(async () =>
         {
             // The last two workers must not leave at the same time. Find another worker that is in
             // service, and commit only if that worker's record is still unchanged.
@@ -182,7 +182,7 @@ internal sealed class ClusterDeparture(
     private static bool IsWorker(Entry entry) =>
         entry.State == State.InService && ((NodeRoles)entry.Roles).HasFlag(NodeRoles.Worker);
 
-    private static async Task<T> AskAsync<T>(Func<Task<T>> ask)
+    private static async Task<T> WrapErrorsAsync<T>(Func<Task<T>> ask)
     {
         try
         {

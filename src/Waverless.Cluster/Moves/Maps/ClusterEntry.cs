@@ -17,7 +17,7 @@ namespace Waverless.Cluster.Moves;
 /// <param name="logger">The logger.</param>
 internal sealed class ClusterEntry(
     MapStore store,
-    NodeNotes notes,
+    NodeStateStore notes,
     ClusterNode self,
     ImmutableArray<ClusterNode> file,
     DataSettings settings,
@@ -39,15 +39,15 @@ internal sealed class ClusterEntry(
     /// metadata shows that the node has registered before.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<bool> HasGreetedAsync(CancellationToken ct) =>
-        notes.Store == 0 && await store.GreetingOfAsync(self.Id, ct) != 0;
+    public async Task<bool> HasLostStoreAsync(CancellationToken ct) =>
+        notes.Store == 0 && await store.GetRegistrationAsync(self.Id, ct) != 0;
 
     /// <summary>
     /// Marks the store as used by a node of a new cluster. Called before the cluster has its first
     /// placement map.
     /// </summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
-    public void Mark()
+    public void MarkStoreUsed()
     {
         if (notes.Store == 0)
         {
@@ -80,7 +80,7 @@ internal sealed class ClusterEntry(
             Log.LossAccepted(logger, loss.Text);
         }
 
-        var start = Math.Max(notes.Start, known?.Entry.Start ?? 0) + 1;
+        var start = Math.Max(notes.StartCount, known?.Entry.Start ?? 0) + 1;
         notes.Begin(start);
         var entry = MapCodec.Entry(self, MemberEntry.Types.State.InService);
         (entry.Store, entry.Start) = (notes.Store, start);
@@ -101,7 +101,7 @@ internal sealed class ClusterEntry(
     /// is not in service.
     /// </summary>
     /// <exception cref="StorageException">The metadata or the node's disk failed.</exception>
-    public async Task CountAsync(CancellationToken ct)
+    public async Task IncrementStartAsync(CancellationToken ct)
     {
         if (
             _entry is not null
@@ -110,7 +110,7 @@ internal sealed class ClusterEntry(
             && found.Entry.Store == notes.Store
         )
         {
-            found.Entry.Start = Math.Max(notes.Start, found.Entry.Start) + 1;
+            found.Entry.Start = Math.Max(notes.StartCount, found.Entry.Start) + 1;
             notes.Begin(found.Entry.Start);
             await store.PutMemberAsync(found.Entry, found.Number, ct);
         }

@@ -26,7 +26,7 @@ internal static class MapCodec
     }
 
     /// <summary>Decodes a node record. Returns null if the bytes are invalid.</summary>
-    public static MemberEntry? Member(ReadOnlySpan<byte> bytes)
+    public static MemberEntry? DecodeMember(ReadOnlySpan<byte> bytes)
     {
         try
         {

@@ -36,12 +36,12 @@ internal sealed class MapFollower(
         NodeId,
         MemberEntry
     >.Empty;
-    private ulong _greeting;
+    private ulong _registration;
 
     // Epoch of the placement map that the previous call of HasLostChangesAsync read from the
     // metadata.
-    private ulong _looked;
-    private long _counted = time.GetTimestamp();
+    private ulong _lastStoredEpoch;
+    private long _lastIncrement = time.GetTimestamp();
 
     // Whether the cluster's metadata had no placement map when this node started.
     private bool _hadNoMap;
@@ -51,7 +51,7 @@ internal sealed class MapFollower(
     /// <summary>
     /// Revision of the node's latest registration in the metadata. 0 if it has not registered yet.
     /// </summary>
-    public ulong Greeting => Volatile.Read(ref _greeting);
+    public ulong Registration => Volatile.Read(ref _registration);
 
     /// <summary>
     /// Whether the node is in service and has read the placement map from the cluster's metadata
@@ -64,7 +64,7 @@ internal sealed class MapFollower(
 
     /// <summary>
     /// Completes when the placement map has been read for the first time, or after
-    /// <see cref="GiveUp"/>.
+    /// <see cref="SkipCatchUp"/>.
     /// </summary>
     public Task CaughtUp => _caughtUp.Task;
 
@@ -76,7 +76,7 @@ internal sealed class MapFollower(
     /// <summary>
     /// Whether this node has restored a placement map that was lost from the cluster's metadata.
     /// </summary>
-    public bool HasPutBack => recovery.HasPutBack;
+    public bool HasRestoredMap => recovery.HasRestoredMap;
 
     /// <summary>
     /// Nodes that must start before the first placement map of a new cluster is created.
@@ -87,14 +87,14 @@ internal sealed class MapFollower(
     public event Action? Changed;
 
     /// <summary>Completes <see cref="CaughtUp"/> without waiting for the placement map.</summary>
-    public void GiveUp() => _caughtUp.TrySetResult();
+    public void SkipCatchUp() => _caughtUp.TrySetResult();
 
     /// <summary>Follows the metadata until the token is cancelled.</summary>
     public Task RunAsync(CancellationToken ct) =>
         MetadataLoop.RunAsync(
             FollowAsync,
             failure => Log.MapUnreachable(logger, failure.Message),
-            MoveLimits.RetryPause,
+            MoveLimits.RetryDelay,
             life,
             time,
             ct
@@ -108,16 +108,17 @@ internal sealed class MapFollower(
     {
         try
         {
-            var every = MoveLimits.CountEvery + (MoveLimits.CountEveryPerNode * Members.Count);
-            if (time.GetElapsedTime(_counted) > every)
+            var every =
+                MoveLimits.CounterInterval + (MoveLimits.CounterIntervalPerNode * Members.Count);
+            if (time.GetElapsedTime(_lastIncrement) > every)
             {
-                _counted = time.GetTimestamp();
-                await entry.CountAsync(ct);
+                _lastIncrement = time.GetTimestamp();
+                await entry.IncrementStartAsync(ct);
             }
 
-            if (Greeting != 0 && await HasLostChangesAsync(ct))
+            if (Registration != 0 && await HasLostChangesAsync(ct))
             {
-                life.Renew();
+                life.Restart();
             }
         }
         catch (StorageException)
@@ -132,13 +133,14 @@ internal sealed class MapFollower(
     /// </summary>
     private async Task<bool> HasLostChangesAsync(CancellationToken ct)
     {
-        var greeting = Greeting;
+        var greeting = Registration;
         var isOther =
-            await store.GreetingOfAsync(homes.Self, ct) != greeting && Greeting == greeting;
+            await store.GetRegistrationAsync(homes.Self, ct) != greeting
+            && Registration == greeting;
         var own = homes.Map.Epoch;
         var stored = (await store.FindMapAsync(ct))?.Map.Epoch ?? 0;
-        var isBehind = own < _looked;
-        _looked = stored;
+        var isBehind = own < _lastStoredEpoch;
+        _lastStoredEpoch = stored;
         return isOther || isBehind || stored < own;
     }
 
@@ -147,25 +149,25 @@ internal sealed class MapFollower(
     /// the current placement map.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task GreetAsync(CancellationToken ct)
+    public async Task RegisterAsync(CancellationToken ct)
     {
-        var position = await store.GreetAsync(homes.Self, bootId, ct);
-        Volatile.Write(ref _greeting, position.Number);
+        var position = await store.RegisterAsync(homes.Self, bootId, ct);
+        Volatile.Write(ref _registration, position.Number);
         if (await store.FindMapAsync(ct) is { } found)
         {
-            homes.Learn(found.Map);
+            homes.TryUpdate(found.Map);
         }
     }
 
     private async Task FollowAsync(CancellationToken ct)
     {
         _hadNoMap = _hadNoMap || (!entry.IsEntered && await store.FindMapAsync(ct) is null);
-        var hasGreeted = !entry.IsEntered && await entry.HasGreetedAsync(ct);
+        var hasGreeted = !entry.IsEntered && await entry.HasLostStoreAsync(ct);
         var map = await recovery.RestoreAsync(ct);
-        await using var patience = map is null ? GiveUpSoon() : null;
+        await using var patience = map is null ? StartFirstMapTimer() : null;
         if (map is null)
         {
-            entry.Mark();
+            entry.MarkStoreUsed();
             if (homes.Self == homes.Coordinator)
             {
                 // Restore the node records first, because a node counts as ready as soon as it has
@@ -182,17 +184,17 @@ internal sealed class MapFollower(
 
         // The coordinator needs this registration to create the first placement map. No metadata
         // change is missed: the reads below cover earlier changes, and the watch covers later ones.
-        var position = await store.GreetAsync(homes.Self, bootId, ct);
-        Volatile.Write(ref _greeting, position.Number);
+        var position = await store.RegisterAsync(homes.Self, bootId, ct);
+        Volatile.Write(ref _registration, position.Number);
         await entry.RestoreAsync(Members, homes.Self == homes.Coordinator, ct);
         foreach (var member in await store.MembersAsync(ct))
         {
-            Learn(member);
+            UpdateMember(member);
         }
 
         if (map is not null && await store.FindMapAsync(ct) is { } found)
         {
-            Take(found.Map);
+            ApplyMap(found.Map);
         }
 
         Changed?.Invoke();
@@ -206,17 +208,17 @@ internal sealed class MapFollower(
     /// Starts a timeout for the first placement map of a new cluster. The timeout prevents a
     /// deadlock: the map may need other nodes that start only after this node is ready.
     /// </summary>
-    private ITimer GiveUpSoon() =>
+    private ITimer StartFirstMapTimer() =>
         time.CreateTimer(
-            static follower => ((MapFollower)follower!).GiveUp(),
+            static follower => ((MapFollower)follower!).SkipCatchUp(),
             this,
-            MoveLimits.FirstMapPatience,
+            MoveLimits.FirstMapTimeout,
             Timeout.InfiniteTimeSpan
         );
 
     private async Task EnterAsync(PlacementMap map, bool hasGreeted, CancellationToken ct)
     {
-        if (entry.Loss is not null || (entry.IsEntered && map.IsOfHistory(homes.Map)))
+        if (entry.Loss is not null || (entry.IsEntered && map.HasSameHistory(homes.Map)))
         {
             return;
         }
@@ -224,11 +226,11 @@ internal sealed class MapFollower(
         // Determine whether this node has run in the cluster before. An earlier registration normally
         // shows this. If there was no placement map at startup, assume that the node has run before,
         // unless the cluster is new.
-        var wasHere = _hadNoMap ? !await store.IsFoundedAsync(ct) : hasGreeted;
+        var wasHere = _hadNoMap ? !await store.IsOriginalAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
         {
-            homes.Withhold(loss.Text);
+            homes.Suspend(loss.Text);
         }
     }
 
@@ -243,14 +245,14 @@ internal sealed class MapFollower(
         if (key == MoveKeys.Map && MapCodec.Decode(value.Span) is { } map)
         {
             await EnterAsync(map, hasGreeted: false, ct);
-            Take(map);
+            ApplyMap(map);
         }
         else if (
             key.StartsWith(MoveKeys.MemberPrefix, StringComparison.Ordinal)
-            && MapCodec.Member(value.Span) is { } member
+            && MapCodec.DecodeMember(value.Span) is { } member
         )
         {
-            Learn(member);
+            UpdateMember(member);
         }
         else
         {
@@ -260,9 +262,9 @@ internal sealed class MapFollower(
         Changed?.Invoke();
     }
 
-    private void Take(PlacementMap map)
+    private void ApplyMap(PlacementMap map)
     {
-        if (!homes.Learn(map) && !map.IsOfHistory(homes.Map))
+        if (!homes.TryUpdate(map) && !map.HasSameHistory(homes.Map))
         {
             // The new placement map does not derive from this node's map, so their epochs are not
             // comparable. Replacing the map is safe: EnterAsync has already checked the store. If
@@ -274,6 +276,6 @@ internal sealed class MapFollower(
         _caughtUp.TrySetResult();
     }
 
-    private void Learn(MemberEntry member) =>
+    private void UpdateMember(MemberEntry member) =>
         Volatile.Write(ref _members, _members.SetItem(new NodeId(member.Node), member));
 }

@@ -35,7 +35,7 @@ internal sealed class MapRecovery(
     public ImmutableArray<NodeId> Awaited => _awaited;
 
     /// <summary>Whether this node has restored a map that the metadata had lost.</summary>
-    public bool HasPutBack { get; private set; }
+    public bool HasRestoredMap { get; private set; }
 
     /// <summary>Merges this node's placement map with the one in the cluster's metadata.</summary>
     /// <returns>
@@ -55,18 +55,18 @@ internal sealed class MapRecovery(
                 }
 
                 var lost = own.At(own.Epoch + 1, own.History == 0 ? newId() : own.History);
-                HasPutBack |= await store.CreateMapAsync(lost, isFirst: false, ct);
+                HasRestoredMap |= await store.CreateMapAsync(lost, isFirst: false, ct);
                 Log.MapPutBack(logger, lost.Epoch);
                 continue;
             }
 
-            if (!found.Map.IsOfHistory(own))
+            if (!found.Map.HasSameHistory(own))
             {
                 return found.Map;
             }
 
-            var map = found.Map.CompletedBy(own);
-            var joined = own.IsStored ? PlacementMap.Join(map, own) : map;
+            var map = found.Map.WithDefaultsFrom(own);
+            var joined = own.IsStored ? PlacementMap.Merge(map, own) : map;
             if (found.Map.History == 0 && homes.Self == homes.Coordinator)
             {
                 // Older versions of Waverless stored the map without a history id. Assign one now.
@@ -112,9 +112,9 @@ internal sealed class MapRecovery(
                 return found.Map;
             }
 
-            var awaited = await SilentAsync(ct);
+            var awaited = await GetUnregisteredAsync(ct);
             var waited = time.GetElapsedTime(since);
-            if (awaited.IsEmpty || (settings.AcceptsLoss && waited > MoveLimits.CatchUpMax))
+            if (awaited.IsEmpty || (settings.AcceptsLoss && waited > MoveLimits.CatchUpTimeout))
             {
                 var first = homes.Map.At(1, newId());
                 await store.CreateMapAsync(first, isFirst: true, ct);
@@ -122,25 +122,25 @@ internal sealed class MapRecovery(
             }
 
             _awaited = awaited;
-            if (!isTold && waited > MoveLimits.CatchUpMax)
+            if (!isTold && waited > MoveLimits.CatchUpTimeout)
             {
                 isTold = true;
                 Log.NodesAwaited(logger, string.Join(", ", awaited));
             }
 
-            await Task.Delay(MoveLimits.RetryPause, time, ct);
+            await Task.Delay(MoveLimits.RetryDelay, time, ct);
         }
     }
 
     /// <summary>
     /// Returns the nodes of the cluster file that have not registered in the metadata.
     /// </summary>
-    private async Task<ImmutableArray<NodeId>> SilentAsync(CancellationToken ct)
+    private async Task<ImmutableArray<NodeId>> GetUnregisteredAsync(CancellationToken ct)
     {
         var silent = ImmutableArray.CreateBuilder<NodeId>();
         foreach (var node in others)
         {
-            if (await store.GreetingOfAsync(node, ct) == 0)
+            if (await store.GetRegistrationAsync(node, ct) == 0)
             {
                 silent.Add(node);
             }

@@ -34,7 +34,7 @@ internal sealed class MapStore(IKvStore store)
     /// map was lost and the nodes restored it.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<bool> IsFoundedAsync(CancellationToken ct) =>
+    public async Task<bool> IsOriginalAsync(CancellationToken ct) =>
         (await store.GetAsync(MoveKeys.Founded, new ArrayBufferWriter<byte>(), ct)).Found;
 
     /// <summary>
@@ -53,7 +53,7 @@ internal sealed class MapStore(IKvStore store)
             batch.Set((KvKey)MoveKeys.Founded, default);
         }
 
-        return Demand(await store.CommitAsync(batch, ct));
+        return CheckCommit(await store.CommitAsync(batch, ct));
     }
 
     /// <summary>
@@ -80,7 +80,7 @@ internal sealed class MapStore(IKvStore store)
         var batch = new KvBatch().RequireRevision(key, number);
         foreach (var greeting in greetings)
         {
-            batch.RequireRevision(MoveKeys.GreetingOf(greeting.Node), greeting.Number);
+            batch.RequireRevision(MoveKeys.RegistrationOf(greeting.Node), greeting.Number);
         }
 
         if (target is { } same)
@@ -96,12 +96,12 @@ internal sealed class MapStore(IKvStore store)
     /// watched.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<Revision> GreetAsync(NodeId node, ulong bootId, CancellationToken ct)
+    public async Task<Revision> RegisterAsync(NodeId node, ulong bootId, CancellationToken ct)
     {
-        KvKey key = MoveKeys.GreetingOf(node);
+        KvKey key = MoveKeys.RegistrationOf(node);
         var value = Encoding.UTF8.GetBytes(bootId.ToString(CultureInfo.InvariantCulture));
         var result = await store.CommitAsync(new KvBatch().Set(key, value), ct);
-        Demand(result);
+        CheckCommit(result);
         return result.Revision;
     }
 
@@ -109,10 +109,10 @@ internal sealed class MapStore(IKvStore store)
     /// Returns the revision of a node's latest registration, or 0 if there is none.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<ulong> GreetingOfAsync(NodeId node, CancellationToken ct)
+    public async Task<ulong> GetRegistrationAsync(NodeId node, CancellationToken ct)
     {
         var into = new ArrayBufferWriter<byte>();
-        return (await store.GetAsync(MoveKeys.GreetingOf(node), into, ct)).Number;
+        return (await store.GetAsync(MoveKeys.RegistrationOf(node), into, ct)).Number;
     }
 
     /// <summary>Returns the records of all nodes.</summary>
@@ -125,7 +125,7 @@ internal sealed class MapStore(IKvStore store)
         {
             var page = await store.ScanAsync(range, 0, ct);
             members.AddRange(
-                page.Entries.Select(entry => MapCodec.Member(entry.Value.Span))
+                page.Entries.Select(entry => MapCodec.DecodeMember(entry.Value.Span))
                     .OfType<MemberEntry>()
             );
             if (page.Next is not { } next)
@@ -146,7 +146,7 @@ internal sealed class MapStore(IKvStore store)
     {
         var into = new ArrayBufferWriter<byte>();
         var read = await store.GetAsync(MoveKeys.MemberOf(node), into, ct);
-        return read.Found && MapCodec.Member(into.WrittenSpan) is { } entry
+        return read.Found && MapCodec.DecodeMember(into.WrittenSpan) is { } entry
             ? (entry, read.Number)
             : null;
     }
@@ -173,14 +173,14 @@ internal sealed class MapStore(IKvStore store)
 
         _ = number is { } known ? batch.RequireRevision(key, known) : batch.RequireAbsent(key);
         var result = await store.CommitAsync(batch.Set(key, entry.ToByteArray()), ct);
-        return result.Status != CommitStatus.Unknown && Demand(result);
+        return result.Status != CommitStatus.Unknown && CheckCommit(result);
     }
 
     /// <summary>
     /// Returns false if a condition of the commit was not met. Throws if the commit failed for
     /// another reason.
     /// </summary>
-    private static bool Demand(in CommitResult result) =>
+    private static bool CheckCommit(in CommitResult result) =>
         result.IsCommitted
         || (
             result.Status == CommitStatus.ConditionFailed

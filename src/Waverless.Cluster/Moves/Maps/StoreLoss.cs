@@ -35,14 +35,14 @@ internal sealed record StoreLoss(string Code, string Text)
     /// <returns>Null if nothing is missing.</returns>
     public static StoreLoss? Find(
         NodeId self,
-        NodeNotes notes,
+        NodeStateStore notes,
         PlacementMap map,
         MemberEntry? entry,
         bool wasHere
     )
     {
-        var shares = map.SharesOf(self);
-        if (notes.Map is { } own && !own.IsOfHistory(map))
+        var shares = map.ShardCountOf(self);
+        if (notes.Map is { } own && !own.HasSameHistory(map))
         {
             return new(
                 "other_cluster",
@@ -88,7 +88,7 @@ internal sealed record StoreLoss(string Code, string Text)
             };
         }
 
-        return entry!.Start > notes.Start
+        return entry!.Start > notes.StartCount
             ? new(
                 "store_older",
                 $"{expected}, but its data folder is an old copy that lacks later changes." + FixOld

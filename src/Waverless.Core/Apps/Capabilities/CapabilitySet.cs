@@ -81,7 +81,7 @@ internal sealed class CapabilitySet
             }
         }
 
-        return Deny(key, operations, Expected(key, operations));
+        return Deny(key, operations, DescribeExpected(key, operations));
     }
 
     /// <summary>
@@ -109,9 +109,9 @@ internal sealed class CapabilitySet
         }
 
         return CapabilityCheck.Denied(
-            $"{_function} may not scan from {KeyText.Show(from)} to {KeyText.Show(to)}; expected "
+            $"{_function} may not scan from {KeyText.Format(from)} to {KeyText.Format(to)}; expected "
                 + "a range within the literal prefix of a pattern declared with 'get': "
-                + Declared(grant => grant.Operations.HasFlag(KeyOperations.Get))
+                + DescribeDeclared(grant => grant.Operations.HasFlag(KeyOperations.Get))
         );
     }
 
@@ -147,11 +147,11 @@ internal sealed class CapabilitySet
         string expected
     ) =>
         CapabilityCheck.Denied(
-            $"{_function} may not {Words(operations)} the key {KeyText.Show(key)}; "
+            $"{_function} may not {FormatOperations(operations)} the key {KeyText.Format(key)}; "
                 + $"expected {expected}"
         );
 
-    private string Expected(ReadOnlySpan<byte> key, KeyOperations operations)
+    private string DescribeExpected(ReadOnlySpan<byte> key, KeyOperations operations)
     {
         _ = QualifiedKey.TrySplit(key, out var app, out var rest);
         var near = ImmutableArray.CreateBuilder<KeyPatternGrant>();
@@ -165,7 +165,7 @@ internal sealed class CapabilitySet
 
         if (near.Count == 0)
         {
-            return $"a key of a declared pattern: {Declared(_ => true)}{Hint(app, rest)}";
+            return $"a key of a declared pattern: {DescribeDeclared(_ => true)}{Hint(app, rest)}";
         }
 
         // If the function declares all requested operations, access was denied because the app that
@@ -173,7 +173,7 @@ internal sealed class CapabilitySet
         var declared = near.Aggregate(KeyOperations.None, (all, grant) => all | grant.Operations);
         return (operations & ~declared) == 0
             ? $"the other app to allow this access under 'shares' with {_function.App}"
-            : $"{Words(operations)} among the operations of {Declared(near.Contains)}";
+            : $"{FormatOperations(operations)} among the operations of {DescribeDeclared(near.Contains)}";
     }
 
     /// <summary>
@@ -194,20 +194,22 @@ internal sealed class CapabilitySet
         return "";
     }
 
-    private string Declared(Func<KeyPatternGrant, bool> which)
+    private string DescribeDeclared(Func<KeyPatternGrant, bool> which)
     {
         var shown = _capabilities
             .Select(capability => capability.Grant)
             .Where(which)
-            .Select(grant => $"'{grant.Pattern}' [{Words(grant.Operations)}]{Place(grant)}");
+            .Select(grant =>
+                $"'{grant.Pattern}' [{FormatOperations(grant.Operations)}]{FormatLocation(grant)}"
+            );
         var text = string.Join(", ", shown);
         return text.Length == 0 ? "none is declared" : text;
     }
 
-    private static string Place(KeyPatternGrant grant) =>
+    private static string FormatLocation(KeyPatternGrant grant) =>
         grant.Line == 0 ? "" : $" (manifest line {grant.Line})";
 
-    private static string Words(KeyOperations operations)
+    private static string FormatOperations(KeyOperations operations)
     {
         KeyOperations[] all = [KeyOperations.Get, KeyOperations.Set, KeyOperations.Delete];
         var words = all.Where(one => operations.HasFlag(one))

@@ -12,9 +12,7 @@ internal static class DirectRules
     public static CommitMode CommitOf(FunctionManifest function, AppTraits traits) =>
         function.Commit
         ?? (
-            traits.AnswersHttp && function.IsDirectOnly
-                ? CommitMode.Immediate
-                : traits.DefaultCommit
+            traits.ServesHttp && function.IsDirectOnly ? CommitMode.Immediate : traits.DefaultCommit
         );
 
     /// <summary>Rejects functions that use both <c>call: direct</c> and atomic commits.</summary>
@@ -23,7 +21,7 @@ internal static class DirectRules
     /// </exception>
     public static void Check(AppManifest app, AppTraits traits)
     {
-        if (!traits.AnswersHttp)
+        if (!traits.ServesHttp)
         {
             return;
         }

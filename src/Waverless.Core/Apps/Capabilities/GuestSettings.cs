@@ -26,11 +26,11 @@ internal static class GuestSettings
         var reasons = functions
             .Where(function => function.Batch is not null)
             .Select(function =>
-                $"{Place(function)} declares 'batch', but its runtime passes only one event to each "
+                $"{FormatLocation(function)} declares 'batch', but its runtime passes only one event to each "
                 + "invocation. Remove 'batch'."
             )
             .ToList();
-        var ineffective = functions.SelectMany(Ineffective).ToList();
+        var ineffective = functions.SelectMany(FindIneffective).ToList();
         if (package.IsRestored)
         {
             ineffective.ForEach(warn);
@@ -50,28 +50,28 @@ internal static class GuestSettings
         }
     }
 
-    private static IEnumerable<string> Ineffective(FunctionManifest function)
+    private static IEnumerable<string> FindIneffective(FunctionManifest function)
     {
         if (!function.Config.IsEmpty)
         {
-            yield return $"{Place(function)} has 'config', which WebAssembly guests cannot read. "
+            yield return $"{FormatLocation(function)} has 'config', which WebAssembly guests cannot read. "
                 + "Move the values to 'env'.";
         }
 
         if (!function.Sends.IsEmpty)
         {
-            yield return $"{Place(function)} has 'sends', but WebAssembly guests cannot send "
+            yield return $"{FormatLocation(function)} has 'sends', but WebAssembly guests cannot send "
                 + "messages. Remove 'sends' and write a key that triggers the other function.";
         }
 
         if (function.ValueAtEvent)
         {
-            yield return $"{Place(function)} has 'value: at_event', but WebAssembly guests receive "
+            yield return $"{FormatLocation(function)} has 'value: at_event', but WebAssembly guests receive "
                 + "only the key and read its current value; expected 'value: newest'.";
         }
     }
 
-    private static string Place(FunctionManifest function) =>
+    private static string FormatLocation(FunctionManifest function) =>
         function.Line == 0
             ? $"The function '{function.Name}'"
             : $"Line {function.Line}: The function '{function.Name}'";

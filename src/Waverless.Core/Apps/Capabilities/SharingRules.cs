@@ -26,13 +26,13 @@ internal static class SharingRules
     /// </exception>
     public static void Check(AppManifest app, Func<string, AppManifest?> find)
     {
-        if (!app.Functions.Any(ReachesOthers))
+        if (!app.Functions.Any(UsesOtherApps))
         {
             return;
         }
 
         var reasons = app
-            .Functions.SelectMany(function => Wanted(app, function, find))
+            .Functions.SelectMany(function => FindUnshared(app, function, find))
             .Distinct()
             .ToList();
         if (reasons.Count > 0)
@@ -80,11 +80,11 @@ internal static class SharingRules
     public static bool IsForeignWrite(KeyPatternGrant grant) =>
         grant.Pattern.App is not null && (grant.Operations & ~KeyOperations.Get) != 0;
 
-    private static bool ReachesOthers(FunctionManifest function) =>
+    private static bool UsesOtherApps(FunctionManifest function) =>
         function.Kvs.Any(grant => grant.Pattern.App is not null)
         || function.Triggers.Any(trigger => trigger.Pattern.App is not null);
 
-    private static IEnumerable<string> Wanted(
+    private static IEnumerable<string> FindUnshared(
         AppManifest app,
         FunctionManifest function,
         Func<string, AppManifest?> find

@@ -49,7 +49,7 @@ internal sealed class AppCatalog
         {
             foreach (var function in app.Functions.Values)
             {
-                function.Reshare();
+                function.RefreshShares();
             }
         }
     }

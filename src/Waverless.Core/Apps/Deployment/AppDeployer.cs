@@ -31,10 +31,10 @@ internal sealed class AppDeployer(
 )
 {
     /// <summary>Maximum time that a deployment waits for the new version to warm up.</summary>
-    private static readonly TimeSpan WarmWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarmUpTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
-    private readonly ValidatedVersions _tried = new();
+    private readonly Gate _deployGate = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly ValidatedVersions _validated = new();
     private readonly Lock _lock = new();
     private readonly HashSet<Task> _retiring = [];
     private bool _isStopping;
@@ -43,7 +43,7 @@ internal sealed class AppDeployer(
     public required DeploymentMetrics Metrics { get; init; }
 
     /// <summary>Checks whether a new version can still access the app's existing data.</summary>
-    public required IDataCheck Data { get; init; }
+    public required IDataCheck DataCheck { get; init; }
 
     /// <summary>
     /// Deploys a version. Returns the current version if it already has the same content.
@@ -65,7 +65,7 @@ internal sealed class AppDeployer(
         Action? prepare = null
     )
     {
-        await _turn.EnterAsync(ct);
+        await _deployGate.EnterAsync(ct);
         try
         {
             if (_isStopping)
@@ -80,19 +80,19 @@ internal sealed class AppDeployer(
                 && current.Version.Hash == version.Hash
             )
             {
-                // This version is already deployed. If TryAsync has loaded another copy of it, unload
+                // This version is already deployed. If ValidateAsync has loaded another copy of it, unload
                 // that copy.
-                Discard(_tried.Take(version.App, version.Hash));
+                Discard(_validated.Take(version.App, version.Hash));
                 return current;
             }
 
             loader.Check(version.Package.Manifest);
-            var tried = _tried.Take(version.App, version.Hash);
+            var tried = _validated.Take(version.App, version.Hash);
             var loaded = tried?.Loaded ?? await LoadAsync(version, ct);
             var app = await PrepareAsync(version, loaded, current, prepare, ct);
-            await WarmAsync(app, Math.Max(current?.Warmth.Instances ?? 0, tried?.Instances ?? 0));
+            await WarmUpAsync(app, Math.Max(current?.Warmth.Instances ?? 0, tried?.Instances ?? 0));
             var replaced = catalog.Switch(app);
-            Data.Deployed(app.Manifest);
+            DataCheck.Deployed(app.Manifest);
             Log.Deployed(logger, version.App, version.Hash);
             Metrics.Deployed();
             deployed(version.App);
@@ -110,7 +110,7 @@ internal sealed class AppDeployer(
         }
         finally
         {
-            _turn.Exit();
+            _deployGate.Exit();
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed class AppDeployer(
     /// <exception cref="AppRejectedException">
     /// The version cannot run. The exception lists all reasons.
     /// </exception>
-    public async Task TryAsync(AppVersion version, bool mustStart, CancellationToken ct)
+    public async Task ValidateAsync(AppVersion version, bool mustStart, CancellationToken ct)
     {
         catalog.Current.Apps.TryGetValue(version.App, out var current);
         if (current?.Version.Hash == version.Hash)
@@ -138,10 +138,10 @@ internal sealed class AppDeployer(
         try
         {
             loader.Check(version.Package.Manifest);
-            await Data.CheckAsync(version.Package.Manifest, current?.Manifest, mustStart, ct);
+            await DataCheck.CheckAsync(version.Package.Manifest, current?.Manifest, mustStart, ct);
             var starts = mustStart || current?.Warmth.Instances > 0;
             var tried = await LoadAndStartAsync(version, starts, ct);
-            Discard(_tried.Keep(version.App, tried));
+            Discard(_validated.Store(version.App, tried));
         }
         catch (AppRejectedException)
         {
@@ -151,10 +151,10 @@ internal sealed class AppDeployer(
     }
 
     /// <summary>
-    /// Unloads the version that <see cref="TryAsync"/> has loaded for an app. Called if that
+    /// Unloads the version that <see cref="ValidateAsync"/> has loaded for an app. Called if that
     /// version will not be deployed.
     /// </summary>
-    public void Forget(string app) => Discard(_tried.Take(app));
+    public void DiscardValidated(string app) => Discard(_validated.Take(app));
 
     /// <summary>
     /// Returns the name of the runtime that can run a package, or null if there is none.
@@ -181,10 +181,10 @@ internal sealed class AppDeployer(
     /// </summary>
     public async Task RetireAllAsync()
     {
-        await _turn.EnterAsync(CancellationToken.None);
+        await _deployGate.EnterAsync(CancellationToken.None);
         _isStopping = true;
-        _turn.Exit();
-        foreach (var tried in _tried.Close())
+        _deployGate.Exit();
+        foreach (var tried in _validated.Close())
         {
             Discard(tried);
         }
@@ -201,7 +201,7 @@ internal sealed class AppDeployer(
             replaced = [.. _retiring];
         }
 
-        foreach (var ended in apps.Select(app => app.Empty).Concat(replaced))
+        foreach (var ended in apps.Select(app => app.Drained).Concat(replaced))
         {
             await ended;
         }
@@ -240,7 +240,7 @@ internal sealed class AppDeployer(
     {
         // Wake a guest thread while the artifact is loading. A deployment is often followed by a
         // call, and the first calls of a function run on a guest thread.
-        threads.Anticipate();
+        threads.ExpectWork();
         return loader.LoadAsync(version, ct);
     }
 
@@ -256,7 +256,12 @@ internal sealed class AppDeployer(
         {
             // Check again that the new version can access the app's existing data. The app may have
             // stored data for the first time while the new version was loading.
-            await Data.CheckAsync(version.Package.Manifest, current?.Manifest, isTrial: false, ct);
+            await DataCheck.CheckAsync(
+                version.Package.Manifest,
+                current?.Manifest,
+                isTrial: false,
+                ct
+            );
             var app = new DeployedApp(version, loaded, loader.FindManifest, time);
             prepare?.Invoke();
             return app;
@@ -272,7 +277,7 @@ internal sealed class AppDeployer(
     /// Starts as many instances as the previous version has, so that the first calls do not wait
     /// for a cold start. If this fails or takes too long, the version is deployed anyway.
     /// </summary>
-    private async Task WarmAsync(DeployedApp app, int instances)
+    private async Task WarmUpAsync(DeployedApp app, int instances)
     {
         if (instances == 0)
         {
@@ -284,8 +289,8 @@ internal sealed class AppDeployer(
             await app
                 .Loaded.WarmAsync(instances, CancellationToken.None)
                 .AsTask()
-                .WithinAsync(WarmWithin, time);
-            app.Warmth.Made(instances);
+                .WithinAsync(WarmUpTimeout, time);
+            app.Warmth.OnPrewarmed(instances);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -293,7 +298,7 @@ internal sealed class AppDeployer(
         }
     }
 
-    private void Retire(DeployedApp app) => Follow(RetireAsync(app));
+    private void Retire(DeployedApp app) => TrackRetirement(RetireAsync(app));
 
     /// <summary>
     /// Unloads a version that was never called. Does not wait until it is unloaded.
@@ -302,12 +307,12 @@ internal sealed class AppDeployer(
     {
         if (tried is not null)
         {
-            Follow(tried.Loaded.DisposeAsync().AsTask());
+            TrackRetirement(tried.Loaded.DisposeAsync().AsTask());
         }
     }
 
     /// <summary>Registers a task that must end before the node stops.</summary>
-    private void Follow(Task retiring)
+    private void TrackRetirement(Task retiring)
     {
         lock (_lock)
         {
@@ -321,12 +326,12 @@ internal sealed class AppDeployer(
         app.Retire();
         try
         {
-            await app.Empty.WithinAsync(drainTimeout, time);
+            await app.Drained.WithinAsync(drainTimeout, time);
         }
         catch (TimeoutException)
         {
             Log.DrainTimedOut(logger, app.Manifest.Name, app.Version.Hash, drainTimeout);
-            await app.Empty;
+            await app.Drained;
         }
 
         await app.Loaded.DisposeAsync();

@@ -59,7 +59,7 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     /// </exception>
     public async Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
-        var runtime = RuntimeFor(version.Package) ?? throw Missing(version);
+        var runtime = RuntimeFor(version.Package) ?? throw RuntimeMissing(version);
         foreach (var warning in version.Package.NameWarnings)
         {
             Log.NameGuessed(Logger, version.App, warning);
@@ -93,7 +93,7 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
         void Warn(string warning) => Log.WithoutEffect(Logger, version.App, warning);
     }
 
-    private AppRejectedException Missing(AppVersion version) =>
+    private AppRejectedException RuntimeMissing(AppVersion version) =>
         new(
             version.App,
             AppRejectionCode.RuntimeMissing,

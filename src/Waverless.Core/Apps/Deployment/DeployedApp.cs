@@ -16,7 +16,7 @@ namespace Waverless.Apps;
 )]
 internal sealed class DeployedApp
 {
-    private readonly TaskCompletionSource _empty = new(
+    private readonly TaskCompletionSource _drained = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
@@ -56,7 +56,7 @@ internal sealed class DeployedApp
         }
 
         Partitions = new KeyPartitioner(Manifest);
-        QuotaPerPartition = Manifest.Quota?.Share(Manifest.Partitions);
+        QuotaPerPartition = Manifest.Quota?.PerPartition(Manifest.Partitions);
     }
 
     public AppVersion Version { get; }
@@ -127,7 +127,7 @@ internal sealed class DeployedApp
     /// <summary>
     /// Task that completes when the version has been retired and its last invocation has ended.
     /// </summary>
-    public Task Empty => _empty.Task;
+    public Task Drained => _drained.Task;
 
     /// <summary>
     /// Token that is cancelled when the version is replaced or the node stops. It ends work that
@@ -175,7 +175,7 @@ internal sealed class DeployedApp
     {
         if (Interlocked.Decrement(ref _references) == 0)
         {
-            _empty.TrySetResult();
+            _drained.TrySetResult();
         }
     }
 

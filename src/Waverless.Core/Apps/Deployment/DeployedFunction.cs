@@ -29,7 +29,7 @@ internal sealed class DeployedFunction
         Sensitive = SensitiveFields.Of(manifest.Sensitive);
         _reachesOtherApps = manifest.Kvs.Any(grant => grant.Pattern.App is not null);
         Affinity = new AffinityFilter(Address, manifest.Affinity);
-        IsDirect = app.Loaded.Traits.AnswersHttp && manifest.IsDirect;
+        IsDirect = app.Loaded.Traits.ServesHttp && manifest.IsDirect;
         Commit = DirectRules.CommitOf(manifest, app.Loaded.Traits);
         IsStateless =
             manifest is { Timer: null, Messages: false }
@@ -86,7 +86,7 @@ internal sealed class DeployedFunction
 
     /// <summary>Properties of the function that schedulers use to select a node.</summary>
     public FunctionCharacter Character =>
-        (Profile?.Now.Means ?? default) with
+        (Profile?.Current.Means ?? default) with
         {
             IsStateless = IsStateless,
         };
@@ -114,7 +114,7 @@ internal sealed class DeployedFunction
     /// Updates <see cref="Capabilities"/> from the keys that other apps share. Called after each
     /// change of the catalog.
     /// </summary>
-    public void Reshare()
+    public void RefreshShares()
     {
         if (_reachesOtherApps)
         {

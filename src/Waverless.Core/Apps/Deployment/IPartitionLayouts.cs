@@ -9,7 +9,7 @@ internal interface IPartitionLayouts
     PartitionLayout? Find(string app);
 
     /// <summary>Stores the layout of an app's data.</summary>
-    void Keep(string app, PartitionLayout layout);
+    void Save(string app, PartitionLayout layout);
 }
 
 /// <summary>Keeps the layouts in memory. Used with in-memory storage.</summary>
@@ -21,5 +21,5 @@ internal sealed class MemoryPartitionLayouts : IPartitionLayouts
 
     public PartitionLayout? Find(string app) => _apps.GetValueOrDefault(app);
 
-    public void Keep(string app, PartitionLayout layout) => _apps[app] = layout;
+    public void Save(string app, PartitionLayout layout) => _apps[app] = layout;
 }

@@ -15,7 +15,7 @@ internal sealed class ValidatedVersions
     /// The replaced version, or null if there was none. If the collection is closed, returns
     /// <paramref name="tried"/>. The caller must dispose the returned version.
     /// </returns>
-    public ValidatedVersion? Keep(string app, ValidatedVersion tried)
+    public ValidatedVersion? Store(string app, ValidatedVersion tried)
     {
         lock (_gate)
         {

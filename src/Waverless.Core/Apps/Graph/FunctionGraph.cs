@@ -56,7 +56,7 @@ public sealed class FunctionGraph
             .OrderBy(address => address.ToString(), StringComparer.Ordinal)
             .ToImmutableArray();
         var edges = all.SelectMany(Writers)
-            .Join(all.SelectMany(Triggered), writer => writer.Owner, t => t.Owner, Edge)
+            .Join(all.SelectMany(Readers), writer => writer.Owner, t => t.Owner, Edge)
             .OfType<GraphEdge>()
             .Distinct()
             .OrderBy(edge => edge.From.ToString(), StringComparer.Ordinal)
@@ -113,7 +113,7 @@ public sealed class FunctionGraph
         from grant in function.Kvs
         select new Writer(grant.Pattern.App ?? app.Name, Address(app, function), grant);
 
-    private static IEnumerable<Reader> Triggered(AppManifest app) =>
+    private static IEnumerable<Reader> Readers(AppManifest app) =>
         from function in app.Functions
         from trigger in function.Triggers
         select new Reader(trigger.Pattern.App ?? app.Name, Address(app, function), trigger);

@@ -49,7 +49,7 @@ internal static class GraphJson
     {
         json.WriteStartObject();
         json.WriteString("function", start.Function.ToString());
-        json.WriteString("kind", Word(start.Kind));
+        json.WriteString("kind", NameOf(start.Kind));
         if (start.On is not null)
         {
             json.WriteString("on", start.On);
@@ -65,7 +65,7 @@ internal static class GraphJson
         json.WriteString("change", edge.Change.Text);
         json.WriteString("to", edge.To.ToString());
         json.WriteString("trigger", edge.Trigger.Text);
-        json.WriteString("kind", Word(GraphStart.KindOf(edge.Kind)));
+        json.WriteString("kind", NameOf(GraphStart.KindOf(edge.Kind)));
         json.WriteEndObject();
     }
 
@@ -81,7 +81,7 @@ internal static class GraphJson
     }
 
     /// <summary>Returns the name of a trigger kind, as used in manifests.</summary>
-    public static string Word(GraphStartKind kind) =>
+    public static string NameOf(GraphStartKind kind) =>
         kind switch
         {
             GraphStartKind.Http => "http",

@@ -14,7 +14,7 @@ public sealed record AppQuota
     public long? Keys { get; init; }
 
     /// <summary>Returns the quota of a single partition.</summary>
-    internal AppQuota Share(int partitions) =>
+    internal AppQuota PerPartition(int partitions) =>
         partitions == 1
             ? this
             : new AppQuota { Bytes = Bytes / partitions, Keys = Keys / partitions };

@@ -113,12 +113,12 @@ public sealed record FunctionManifest
     public FunctionBatch? Batch { get; init; }
 
     /// <summary>Environment variables of the guest, including those set by the app.</summary>
-    public ImmutableSortedDictionary<string, string> Env { get; init; } = Nothing;
+    public ImmutableSortedDictionary<string, string> Env { get; init; } = EmptyMap;
 
     /// <summary>
     /// Configuration settings of the function, including those inherited from its app.
     /// </summary>
-    public ImmutableSortedDictionary<string, string> Config { get; init; } = Nothing;
+    public ImmutableSortedDictionary<string, string> Config { get; init; } = EmptyMap;
 
     /// <summary>
     /// Hosts that the function calls, as <c>name</c> or <c>*.name</c> with an optional port. This
@@ -150,7 +150,7 @@ public sealed record FunctionManifest
                 DeadLettersOf: null,
             };
 
-    internal static ImmutableSortedDictionary<string, string> Nothing { get; } =
+    internal static ImmutableSortedDictionary<string, string> EmptyMap { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     /// <summary>

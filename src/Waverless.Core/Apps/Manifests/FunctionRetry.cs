@@ -24,7 +24,7 @@ public sealed record FunctionRetry
     /// again, so they are retried only if <see cref="On"/> contains a rule for them.
     /// </summary>
     internal RetryRule Of(ErrorClass error) =>
-        On.TryGetValue(error, out var own) ? own.Over(Always)
+        On.TryGetValue(error, out var own) ? own.WithDefaults(Always)
         : error is ErrorClass.Permission or ErrorClass.BadPayload ? RetryRule.Never
         : Always;
 }

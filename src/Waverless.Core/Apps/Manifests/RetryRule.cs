@@ -36,7 +36,7 @@ public sealed record RetryRule
     public RetryJitter? Jitter { get; init; }
 
     /// <summary>Returns this rule, with missing values taken from another rule.</summary>
-    internal RetryRule Over(RetryRule wider) =>
+    internal RetryRule WithDefaults(RetryRule wider) =>
         new()
         {
             Attempts = Attempts ?? wider.Attempts,

@@ -79,7 +79,7 @@ public sealed record AppPackage(
         ArgumentNullException.ThrowIfNull(manifest);
         var content = (files ?? []).ToFrozenDictionary(StringComparer.Ordinal);
         var sorted = links.ToImmutableSortedDictionary(StringComparer.Ordinal);
-        PackageContent.RefuseAmbiguity(manifest.Name, content.Keys);
+        PackageContent.ThrowIfAmbiguous(manifest.Name, content.Keys);
         return new AppPackage(manifest, content, PackageHash.Compute(manifest, content, sorted))
         {
             Links = sorted,

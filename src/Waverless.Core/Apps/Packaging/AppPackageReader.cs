@@ -34,7 +34,7 @@ public static class AppPackageReader
         bool isRestored
     )
     {
-        RefuseName(appName);
+        ValidateName(appName);
         var content = new PackageContent(appName, limits ?? PackageLimits.Default)
         {
             IsRestored = isRestored,
@@ -60,7 +60,7 @@ public static class AppPackageReader
     )
     {
         ArgumentNullException.ThrowIfNull(zip);
-        RefuseName(appName);
+        ValidateName(appName);
         limits ??= PackageLimits.Default;
         using var buffer = new MemoryStream();
         var chunk = new byte[64 << 10];
@@ -109,7 +109,7 @@ public static class AppPackageReader
     {
         ArgumentException.ThrowIfNullOrEmpty(folder);
         appName ??= Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)));
-        RefuseName(appName);
+        ValidateName(appName);
         var content = new PackageContent(appName, limits ?? PackageLimits.Default)
         {
             IsRestored = isRestored,
@@ -118,7 +118,7 @@ public static class AppPackageReader
         return content.ToPackage();
     }
 
-    private static void RefuseName(string appName)
+    private static void ValidateName(string appName)
     {
         if (NameRules.RefuseApp(appName) is { } why)
         {

@@ -39,7 +39,7 @@ internal static class EntryPath
     /// Checks a path. Returns null if it is valid. Otherwise, returns a phrase that completes "the
     /// path ...".
     /// </summary>
-    public static string? Refuse(string path)
+    public static string? Validate(string path)
     {
         if (path.Length is 0 or > LengthMax)
         {
@@ -64,13 +64,13 @@ internal static class EntryPath
         var segments = path.Split('/');
         return segments.Length > DepthMax
             ? $"is nested more than {DepthMax} levels deep"
-            : segments.Select(RefuseSegment).FirstOrDefault(why => why is not null);
+            : segments.Select(ValidateSegment).FirstOrDefault(why => why is not null);
     }
 
     /// <summary>
     /// Formats a path for messages. Long paths are shortened and control characters are replaced.
     /// </summary>
-    public static string Show(string path)
+    public static string Format(string path)
     {
         var shown = path.Length <= ShownMax ? path : path[..ShownMax] + "...";
         return string.Create(
@@ -86,7 +86,7 @@ internal static class EntryPath
         );
     }
 
-    private static string? RefuseSegment(string segment) =>
+    private static string? ValidateSegment(string segment) =>
         segment switch
         {
             "" => "has an empty segment",

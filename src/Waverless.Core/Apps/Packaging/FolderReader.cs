@@ -20,7 +20,7 @@ internal static class FolderReader
             {
                 var shown = path.Length == 0 ? null : path;
                 var reason = $"The folder cannot be read: {fault.Message}";
-                throw content.Refuse(PackageProblem.Unreadable, shown, reason, fault);
+                throw content.CreateError(PackageProblem.Unreadable, shown, reason, fault);
             }
         }
     }
@@ -36,7 +36,7 @@ internal static class FolderReader
         foreach (var entry in entries.OrderBy(entry => entry.Name, StringComparer.Ordinal))
         {
             var inside = path + entry.Name;
-            if (IsLeftOut(path, entry.Name))
+            if (IsExcluded(path, entry.Name))
             {
                 continue;
             }
@@ -44,32 +44,36 @@ internal static class FolderReader
             content.HasHiddenNames |= entry.Name.StartsWith('.');
             if (entry.Attributes.HasFlag(FileAttributes.ReparsePoint))
             {
-                content.Announce(inside, isFolder: false);
+                content.RegisterPath(inside, isFolder: false);
                 content.AddLink(inside, TargetOf(root, entry));
                 continue;
             }
 
             if (entry is DirectoryInfo)
             {
-                content.Announce(inside + "/", isFolder: true);
+                content.RegisterPath(inside + "/", isFolder: true);
                 open.Push(inside + "/");
                 continue;
             }
 
-            content.Announce(inside, isFolder: false);
+            content.RegisterPath(inside, isFolder: false);
             content.Add(inside, ReadFile(entry.FullName, inside, content));
         }
     }
 
-    private static bool IsLeftOut(string folder, string name) =>
+    private static bool IsExcluded(string folder, string name) =>
         name.StartsWith('.')
-        && (folder.Length == 0 || name is ".git" or ".DS_Store" or ".cache" || !IsPackages(folder));
+        && (
+            folder.Length == 0
+            || name is ".git" or ".DS_Store" or ".cache"
+            || !IsInNodeModules(folder)
+        );
 
     /// <summary>
     /// Returns whether a folder is within <c>node_modules</c>, where package managers and code
     /// generators use names that begin with a dot.
     /// </summary>
-    private static bool IsPackages(string folder) =>
+    private static bool IsInNodeModules(string folder) =>
         $"/{folder}".Contains("/node_modules/", StringComparison.Ordinal);
 
     /// <summary>
@@ -91,7 +95,7 @@ internal static class FolderReader
     private static byte[] ReadFile(string file, string path, PackageContent content)
     {
         using var stream = File.OpenRead(file);
-        if (stream.Length > content.Room)
+        if (stream.Length > content.NextFileBytesMax)
         {
             throw content.TooLarge(path);
         }

@@ -40,7 +40,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
     public bool HasHiddenNames { get; set; }
 
     /// <summary>Maximum size of the next file in bytes.</summary>
-    public long Room => Math.Min(Limits.FileBytesMax, Limits.TotalBytesMax - _bytes);
+    public long NextFileBytesMax => Math.Min(Limits.FileBytesMax, Limits.TotalBytesMax - _bytes);
 
     public static bool IsManifest(string path) => Manifests.Contains(path);
 
@@ -56,7 +56,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
     public static string? PathOf(ArtifactKind kind) =>
         Artifacts.FirstOrDefault(artifact => artifact.Kind == kind).Path;
 
-    public static void RefuseAmbiguity(string app, IEnumerable<string> paths)
+    public static void ThrowIfAmbiguous(string app, IEnumerable<string> paths)
     {
         var present = paths.ToHashSet(StringComparer.Ordinal);
         var artifacts = Artifacts.Select(artifact => artifact.Path).Where(present.Contains);
@@ -73,18 +73,18 @@ internal sealed class PackageContent(string app, PackageLimits limits)
     }
 
     /// <summary>Checks and registers a path before its content is read.</summary>
-    public void Announce(string path, bool isFolder)
+    public void RegisterPath(string path, bool isFolder)
     {
         if (++_entries > Limits.EntriesMax)
         {
             var reason = $"The package has more than {Limits.EntriesMax} files and folders.";
-            throw Refuse(PackageProblem.TooLarge, null, reason);
+            throw CreateError(PackageProblem.TooLarge, null, reason);
         }
 
         var trimmed = isFolder ? path[..^1] : path;
-        if (EntryPath.Refuse(trimmed) is { } why)
+        if (EntryPath.Validate(trimmed) is { } why)
         {
-            throw Refuse(PackageProblem.PathInvalid, path, $"The path {why}.");
+            throw CreateError(PackageProblem.PathInvalid, path, $"The path {why}.");
         }
 
         _folders.UnionWith(Ancestors(trimmed));
@@ -102,16 +102,16 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         {
             const string Reason =
                 "Another entry has the same path, or a path that differs only in case.";
-            throw Refuse(PackageProblem.Duplicate, path, Reason);
+            throw CreateError(PackageProblem.Duplicate, path, Reason);
         }
     }
 
     /// <summary>
-    /// Adds the content of a file whose path was passed to <see cref="Announce"/>.
+    /// Adds the content of a file whose path was passed to <see cref="RegisterPath"/>.
     /// </summary>
     public void Add(string path, ReadOnlyMemory<byte> content)
     {
-        if (content.Length > Room)
+        if (content.Length > NextFileBytesMax)
         {
             throw TooLarge(path);
         }
@@ -121,7 +121,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
     }
 
     /// <summary>
-    /// Adds a link whose path was passed to <see cref="Announce"/>. The link's target must be
+    /// Adds a link whose path was passed to <see cref="RegisterPath"/>. The link's target must be
     /// within the package.
     /// </summary>
     public void AddLink(string path, string target)
@@ -130,15 +130,15 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         {
             const string Reason =
                 "The entry is a link; expected only files and folders in 'files/'.";
-            throw Refuse(PackageProblem.NotRegularFile, path, Reason);
+            throw CreateError(PackageProblem.NotRegularFile, path, Reason);
         }
 
         if (EntryLink.Normalize(path, target) is not { } normal)
         {
             var reason =
-                $"The entry is a link to '{EntryPath.Show(target)}', which is outside the package; "
+                $"The entry is a link to '{EntryPath.Format(target)}', which is outside the package; "
                 + "expected a copy of the target.";
-            throw Refuse(PackageProblem.NotRegularFile, path, reason);
+            throw CreateError(PackageProblem.NotRegularFile, path, reason);
         }
 
         _links.Add(path, normal);
@@ -157,15 +157,15 @@ internal sealed class PackageContent(string app, PackageLimits limits)
 
     public AppPackage ToPackage()
     {
-        RefuseAmbiguity(App, _files.Keys);
+        ThrowIfAmbiguous(App, _files.Keys);
         var name = Manifests.FirstOrDefault(_files.ContainsKey);
         if (name is null)
         {
             var nested = _files.Keys.Order(StringComparer.Ordinal).FirstOrDefault(IsNestedManifest);
             var reason =
                 "The package has no manifest; expected app.yaml at its root"
-                + (nested is null ? "." : $", but found it at '{EntryPath.Show(nested)}'.");
-            throw Refuse(PackageProblem.ManifestMissing, null, reason);
+                + (nested is null ? "." : $", but found it at '{EntryPath.Format(nested)}'.");
+            throw CreateError(PackageProblem.ManifestMissing, null, reason);
         }
 
         var errors = new ErrorList(name) { AcceptsIneffective = IsRestored };
@@ -176,13 +176,13 @@ internal sealed class PackageContent(string app, PackageLimits limits)
             {
                 IsRestored = IsRestored,
                 NameWarnings = [.. _warnings],
-                SettingWarnings = [.. errors.Accepted.Select(error => error.ToString())],
+                SettingWarnings = [.. errors.Warnings.Select(error => error.ToString())],
                 FormerHash = FormerHash(manifest),
             };
         }
 
         var found = string.Join(", ", apps.Select(app => $"'{app.Name}'"));
-        throw Refuse(
+        throw CreateError(
             PackageProblem.WrongApp,
             name,
             $"The manifest is for {found}; expected the app '{App}' or a top-level 'fns' key."
@@ -212,19 +212,19 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         path.StartsWith('.') || path.Contains("/.", StringComparison.Ordinal);
 
     public PackageException TooLarge(string path) =>
-        Refuse(
+        CreateError(
             PackageProblem.TooLarge,
             path,
             $"The file is too large; expected at most {Limits.FileBytesMax} bytes per file and "
                 + $"{Limits.TotalBytesMax} bytes in total."
         );
 
-    public PackageException Refuse(
+    public PackageException CreateError(
         PackageProblem problem,
         string? entry,
         string reason,
         Exception? inner = null
-    ) => new(App, problem, entry is null ? null : EntryPath.Show(entry), reason, inner);
+    ) => new(App, problem, entry is null ? null : EntryPath.Format(entry), reason, inner);
 
     private static IEnumerable<string> Ancestors(string path)
     {

@@ -11,7 +11,7 @@ internal readonly record struct ZipDirectory(int Offset, int End, int Count)
         if (at < 0)
         {
             const string Reason = "The content is not a zip, or the zip is truncated.";
-            throw content.Refuse(PackageProblem.Corrupt, null, Reason);
+            throw content.CreateError(PackageProblem.Corrupt, null, Reason);
         }
 
         var end = zip[at..];
@@ -21,7 +21,7 @@ internal readonly record struct ZipDirectory(int Offset, int End, int Count)
         if (count == ushort.MaxValue || length == uint.MaxValue || offset == uint.MaxValue)
         {
             const string Reason = "The zip uses the zip64 format, which is not supported.";
-            throw content.Refuse(PackageProblem.Unsupported, null, Reason);
+            throw content.CreateError(PackageProblem.Unsupported, null, Reason);
         }
 
         if (
@@ -31,14 +31,14 @@ internal readonly record struct ZipDirectory(int Offset, int End, int Count)
         )
         {
             const string Reason = "Multi-volume zip files are not supported.";
-            throw content.Refuse(PackageProblem.Unsupported, null, Reason);
+            throw content.CreateError(PackageProblem.Unsupported, null, Reason);
         }
 
         if ((long)offset + length != at)
         {
             const string Reason =
                 "The zip's central directory is not at the position given in its end record.";
-            throw content.Refuse(PackageProblem.Corrupt, null, Reason);
+            throw content.CreateError(PackageProblem.Corrupt, null, Reason);
         }
 
         return new ZipDirectory((int)offset, at, count);

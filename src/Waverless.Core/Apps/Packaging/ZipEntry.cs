@@ -34,7 +34,7 @@ internal sealed record ZipEntry(
             || ZipLayout.UInt32(header, 0) != ZipLayout.EntrySignature
         )
         {
-            throw Cut(content);
+            throw Truncated(content);
         }
 
         var nameLength = ZipLayout.UInt16(header, ZipLayout.EntryNameLength);
@@ -45,7 +45,7 @@ internal sealed record ZipEntry(
             + ZipLayout.UInt16(header, ZipLayout.EntryCommentLength);
         if (length > header.Length)
         {
-            throw Cut(content);
+            throw Truncated(content);
         }
 
         at += length;
@@ -56,7 +56,7 @@ internal sealed record ZipEntry(
         if (codePage is not null)
         {
             content.Warn(
-                $"The name of the entry '{EntryPath.Show(path)}' is not Unicode and was decoded with "
+                $"The name of the entry '{EntryPath.Format(path)}' is not Unicode and was decoded with "
                     + $"code page {codePage}; use a UTF-8 name if functions open this file."
             );
         }
@@ -74,24 +74,24 @@ internal sealed record ZipEntry(
         {
             IsLink = (UnixMode(header) & UnixTypeMask) == UnixLink,
         };
-        entry.RefuseUnsupported(header, content);
-        entry.RefuseSpecial(header, content);
+        entry.ThrowIfUnsupported(header, content);
+        entry.ThrowIfSpecialFile(header, content);
         return entry;
     }
 
-    private void RefuseUnsupported(ReadOnlySpan<byte> header, PackageContent content)
+    private void ThrowIfUnsupported(ReadOnlySpan<byte> header, PackageContent content)
     {
         var flags = ZipLayout.UInt16(header, ZipLayout.EntryFlags);
         if ((flags & (ZipLayout.FlagEncrypted | ZipLayout.FlagStrongEncryption)) != 0)
         {
             const string Reason = "The entry is encrypted. Encryption is not supported.";
-            throw content.Refuse(PackageProblem.Unsupported, Path, Reason);
+            throw content.CreateError(PackageProblem.Unsupported, Path, Reason);
         }
 
         if (Method is not (ZipLayout.Stored or ZipLayout.Deflated))
         {
             var reason = $"The compression method is {Method}; expected stored or deflated.";
-            throw content.Refuse(PackageProblem.Unsupported, Path, reason);
+            throw content.CreateError(PackageProblem.Unsupported, Path, reason);
         }
 
         if (
@@ -102,23 +102,23 @@ internal sealed record ZipEntry(
         )
         {
             const string Reason = "The entry uses the zip64 format or is on another volume.";
-            throw content.Refuse(PackageProblem.Unsupported, Path, Reason);
+            throw content.CreateError(PackageProblem.Unsupported, Path, Reason);
         }
     }
 
-    private void RefuseSpecial(ReadOnlySpan<byte> header, PackageContent content)
+    private void ThrowIfSpecialFile(ReadOnlySpan<byte> header, PackageContent content)
     {
         var type = UnixMode(header) & UnixTypeMask;
         if (type != 0 && type != (IsFolder ? UnixFolder : UnixFile) && !(IsLink && !IsFolder))
         {
             const string Reason = "The entry is a special file, not a regular file or a folder.";
-            throw content.Refuse(PackageProblem.NotRegularFile, Path, Reason);
+            throw content.CreateError(PackageProblem.NotRegularFile, Path, Reason);
         }
 
         if (IsFolder && (Length != 0 || Method != ZipLayout.Stored && CompressedLength > 2))
         {
             const string Reason = "The entry is a folder but has content.";
-            throw content.Refuse(PackageProblem.Corrupt, Path, Reason);
+            throw content.CreateError(PackageProblem.Corrupt, Path, Reason);
         }
     }
 
@@ -128,6 +128,10 @@ internal sealed record ZipEntry(
     private static int UnixMode(ReadOnlySpan<byte> header) =>
         ZipLayout.UInt16(header, ZipLayout.EntryAttributes + sizeof(ushort));
 
-    private static PackageException Cut(PackageContent content) =>
-        content.Refuse(PackageProblem.Corrupt, null, "The zip's central directory is truncated.");
+    private static PackageException Truncated(PackageContent content) =>
+        content.CreateError(
+            PackageProblem.Corrupt,
+            null,
+            "The zip's central directory is truncated."
+        );
 }

@@ -20,7 +20,7 @@ internal static class ZipInflater
         PackageContent content
     )
     {
-        if (entry.Length > content.Room)
+        if (entry.Length > content.NextFileBytesMax)
         {
             throw content.TooLarge(entry.Path);
         }
@@ -30,12 +30,16 @@ internal static class ZipInflater
         {
             var reason =
                 $"The size is {bytes.Length} bytes, but the zip's directory says {entry.Length}.";
-            throw content.Refuse(PackageProblem.Corrupt, entry.Path, reason);
+            throw content.CreateError(PackageProblem.Corrupt, entry.Path, reason);
         }
 
         return Crc32.Compute(bytes.Span) == entry.Crc
             ? bytes
-            : throw content.Refuse(PackageProblem.Corrupt, entry.Path, "The checksum is wrong.");
+            : throw content.CreateError(
+                PackageProblem.Corrupt,
+                entry.Path,
+                "The checksum is wrong."
+            );
     }
 
     private static ReadOnlyMemory<byte> Inflate(
@@ -49,14 +53,14 @@ internal static class ZipInflater
         var unpacked = new MemoryStream();
         using var inflater = new DeflateStream(AsStream(packed), CompressionMode.Decompress);
         var chunk = new byte[ChunkLength];
-        while (Next(inflater, chunk, entry, content) is > 0 and var read)
+        while (ReadChunk(inflater, chunk, entry, content) is > 0 and var read)
         {
             unpacked.Write(chunk, 0, read);
-            if (unpacked.Length > content.Room || unpacked.Length > entry.Length)
+            if (unpacked.Length > content.NextFileBytesMax || unpacked.Length > entry.Length)
             {
-                throw unpacked.Length > content.Room
+                throw unpacked.Length > content.NextFileBytesMax
                     ? content.TooLarge(entry.Path)
-                    : content.Refuse(
+                    : content.CreateError(
                         PackageProblem.Corrupt,
                         entry.Path,
                         $"The size is more than the {entry.Length} bytes given in the zip's directory."
@@ -70,14 +74,14 @@ internal static class ZipInflater
             {
                 var reason =
                     $"The compression ratio is higher than the limit of {content.Limits.RatioMax}.";
-                throw content.Refuse(PackageProblem.TooLarge, entry.Path, reason);
+                throw content.CreateError(PackageProblem.TooLarge, entry.Path, reason);
             }
         }
 
         return unpacked.GetBuffer().AsMemory(0, (int)unpacked.Length);
     }
 
-    private static int Next(
+    private static int ReadChunk(
         DeflateStream inflater,
         byte[] chunk,
         ZipEntry entry,
@@ -91,7 +95,7 @@ internal static class ZipInflater
         catch (InvalidDataException fault)
         {
             const string Reason = "The compressed data is corrupt.";
-            throw content.Refuse(PackageProblem.Corrupt, entry.Path, Reason, fault);
+            throw content.CreateError(PackageProblem.Corrupt, entry.Path, Reason, fault);
         }
     }
 

@@ -14,7 +14,7 @@ internal static class ZipReader
         if (zip.Length > content.Limits.ArchiveBytesMax)
         {
             var reason = $"The zip is larger than {content.Limits.ArchiveBytesMax} bytes.";
-            throw content.Refuse(PackageProblem.TooLarge, null, reason);
+            throw content.CreateError(PackageProblem.TooLarge, null, reason);
         }
 
         var directory = ZipDirectory.Find(zip.Span, content);
@@ -28,7 +28,7 @@ internal static class ZipReader
         if (at != directory.End)
         {
             const string Reason = "The zip's central directory has data after its last entry.";
-            throw content.Refuse(PackageProblem.Corrupt, null, Reason);
+            throw content.CreateError(PackageProblem.Corrupt, null, Reason);
         }
 
         var layout = PackageLayout.Of(entries.ConvertAll(entry => entry.Path), content.IsRestored);
@@ -36,7 +36,7 @@ internal static class ZipReader
         {
             if (layout.PathOf(entry.Path) is { } path)
             {
-                content.Announce(path, entry.IsFolder);
+                content.RegisterPath(path, entry.IsFolder);
             }
         }
 
@@ -118,5 +118,5 @@ internal static class ZipReader
     }
 
     private static PackageException Corrupt(PackageContent content, ZipEntry entry, string why) =>
-        content.Refuse(PackageProblem.Corrupt, entry.Path, why);
+        content.CreateError(PackageProblem.Corrupt, entry.Path, why);
 }

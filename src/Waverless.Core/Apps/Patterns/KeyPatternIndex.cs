@@ -29,7 +29,7 @@ internal sealed class KeyPatternIndex
             .OrderBy(target => target.Trigger.Pattern.LiteralPrefix.ToArray(), ByBytes)
             .ThenBy(target => target.Function.ToString(), StringComparer.Ordinal)
             .ToArray();
-        SetRivals(sorted);
+        SetPrecedence(sorted);
         return new KeyPatternIndex(KeyPatternIndexNode.Build(sorted, 0), sorted.Length);
     }
 
@@ -58,7 +58,7 @@ internal sealed class KeyPatternIndex
     /// </remarks>
     public Matches Find(ReadOnlySpan<byte> key) => new(_root, key);
 
-    private static void SetRivals(TriggerTarget[] sorted)
+    private static void SetPrecedence(TriggerTarget[] sorted)
     {
         var several = Enumerable
             .Range(0, sorted.Length)
@@ -76,7 +76,7 @@ internal sealed class KeyPatternIndex
                         && other.Target.Trigger.Pattern.Intersects(target.Trigger.Pattern)
                     )
                     .Select(other => other.Target);
-                sorted[at] = target with { Rivals = [.. rivals] };
+                sorted[at] = target with { PriorTriggers = [.. rivals] };
             }
         }
     }

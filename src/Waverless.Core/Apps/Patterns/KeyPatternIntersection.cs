@@ -53,7 +53,7 @@ internal static class KeyPatternIntersection
             open.Push((at.A, at.B + 1));
         }
 
-        if (at.A < a.Length && at.B < b.Length && a[at.A].Shares(b[at.B]))
+        if (at.A < a.Length && at.B < b.Length && a[at.A].Overlaps(b[at.B]))
         {
             open.Push((at.A + (a[at.A].Repeats ? 0 : 1), at.B + (b[at.B].Repeats ? 0 : 1)));
         }
@@ -84,7 +84,7 @@ internal static class KeyPatternIntersection
     /// </summary>
     private readonly record struct Step(PatternTokenKind Kind, byte Value, bool Repeats)
     {
-        public bool Shares(Step other) =>
+        public bool Overlaps(Step other) =>
             (Kind, other.Kind) switch
             {
                 (PatternTokenKind.Literal, PatternTokenKind.Literal) => Value == other.Value,

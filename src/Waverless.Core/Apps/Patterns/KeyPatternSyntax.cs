@@ -62,13 +62,13 @@ internal static class KeyPatternSyntax
         }
 
         var found = ImmutableArray.CreateBuilder<PatternToken>();
-        if (Cut(body, found) is { } reason)
+        if (ReadTokens(body, found) is { } reason)
         {
             return reason;
         }
 
         tokens = found.ToImmutable();
-        return Ambiguity(tokens);
+        return FindAmbiguity(tokens);
     }
 
     private const string TooLong = "is longer than 512 bytes";
@@ -85,7 +85,7 @@ internal static class KeyPatternSyntax
         }
     }
 
-    private static string? Cut(string body, ImmutableArray<PatternToken>.Builder found)
+    private static string? ReadTokens(string body, ImmutableArray<PatternToken>.Builder found)
     {
         for (var at = 0; at < body.Length; )
         {
@@ -109,7 +109,7 @@ internal static class KeyPatternSyntax
             {
                 var length = rest.IndexOfAny('{', '}');
                 var literal = length < 0 ? rest : rest[..length];
-                if (ControlCharacter(literal) is { } code)
+                if (FindControlCharacter(literal) is { } code)
                 {
                     return $"contains the control character U+{code:X4}";
                 }
@@ -122,7 +122,7 @@ internal static class KeyPatternSyntax
         return null;
     }
 
-    private static int? ControlCharacter(ReadOnlySpan<char> literal)
+    private static int? FindControlCharacter(ReadOnlySpan<char> literal)
     {
         foreach (var c in literal)
         {
@@ -135,7 +135,7 @@ internal static class KeyPatternSyntax
         return null;
     }
 
-    private static string? Ambiguity(ImmutableArray<PatternToken> tokens)
+    private static string? FindAmbiguity(ImmutableArray<PatternToken> tokens)
     {
         var afterPlaceholder = false;
         var placeholders = 0;

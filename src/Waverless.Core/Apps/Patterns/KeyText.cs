@@ -13,7 +13,7 @@ internal static class KeyText
     /// Returns the key in quotes. Control characters are replaced, and only the first 80 bytes are
     /// included.
     /// </summary>
-    public static string Show(ReadOnlySpan<byte> key)
+    public static string Format(ReadOnlySpan<byte> key)
     {
         var text = Encoding.UTF8.GetString(key[..Math.Min(key.Length, ShownMax)]);
         var shown = new StringBuilder("'", text.Length + 5);

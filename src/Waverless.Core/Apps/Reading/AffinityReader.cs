@@ -24,17 +24,17 @@ internal static class AffinityReader
         var fields = Fields.Of(entry.Value, ManifestKeys.Affinity, "'affinity'", context.Errors);
         var affinity = FunctionAffinity.Anywhere with
         {
-            Tags = Lists.Words(context, fields["tags"], TagsMax, RefuseTag),
+            Tags = Lists.Words(context, fields["tags"], TagsMax, ValidateTag),
         };
         if (context.Scalars.Text(fields["nodes"], NodesExpected) is not { } nodes)
         {
             return affinity;
         }
 
-        return ReadNodes(affinity, nodes) ?? Refuse(context, fields["nodes"]!, affinity);
+        return ReadNodes(affinity, nodes) ?? RejectNodes(context, fields["nodes"]!, affinity);
     }
 
-    private static FunctionAffinity Refuse(
+    private static FunctionAffinity RejectNodes(
         ManifestContext context,
         YamlEntry nodes,
         FunctionAffinity affinity
@@ -53,7 +53,7 @@ internal static class AffinityReader
 
         if (!nodes.Contains(',', StringComparison.Ordinal))
         {
-            return Number(nodes) is { } count and >= 1 and <= NodesMax
+            return ParseNumber(nodes) is { } count and >= 1 and <= NodesMax
                 ? affinity with
                 {
                     NodesMax = count,
@@ -64,7 +64,7 @@ internal static class AffinityReader
         var ids = ImmutableArray.CreateBuilder<int>();
         foreach (var part in nodes.Split(',', StringSplitOptions.TrimEntries))
         {
-            if (Number(part) is not { } id || ids.Contains(id) || ids.Count == NodesMax)
+            if (ParseNumber(part) is not { } id || ids.Contains(id) || ids.Count == NodesMax)
             {
                 return null;
             }
@@ -78,11 +78,11 @@ internal static class AffinityReader
         };
     }
 
-    private static int? Number(string text) =>
+    private static int? ParseNumber(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
-    private static string? RefuseTag(string tag) =>
+    private static string? ValidateTag(string tag) =>
         NameRules.RefuseFunction(tag) is null ? null : $"a tag of {NameRules.Expected}";
 }

@@ -43,7 +43,7 @@ internal sealed class AppReader
         var named = _context.Scalars.Text(fields["default"], "the name of a function");
         if (named is not null && manifest.Find(named) is null)
         {
-            MissingFunction((YamlScalar)fields["default"]!.Value, manifest);
+            ReportMissingFunction((YamlScalar)fields["default"]!.Value, manifest);
         }
 
         return manifest with
@@ -95,7 +95,7 @@ internal sealed class AppReader
         {
             if (manifest.Find(name.Value) is null)
             {
-                MissingFunction(name, manifest);
+                ReportMissingFunction(name, manifest);
             }
             else if (name.Value == user)
             {
@@ -119,9 +119,11 @@ internal sealed class AppReader
             }
         }
 
-        foreach (var name in _context.Failing.Where(name => manifest.Find(name.Value) is null))
+        foreach (
+            var name in _context.DeadLetterSources.Where(name => manifest.Find(name.Value) is null)
+        )
         {
-            MissingFunction(name, manifest);
+            ReportMissingFunction(name, manifest);
         }
 
         PartitionRules.Check(manifest, _context.Errors);
@@ -149,7 +151,7 @@ internal sealed class AppReader
         return found;
     }
 
-    private void MissingFunction(YamlScalar name, AppManifest manifest)
+    private void ReportMissingFunction(YamlScalar name, AppManifest manifest)
     {
         var guess = Suggestion.For(name.Value, manifest.Functions.Select(f => f.Name));
         var expected =

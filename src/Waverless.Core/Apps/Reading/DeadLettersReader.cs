@@ -24,18 +24,18 @@ internal static class DeadLettersReader
             return [];
         }
 
-        var names = Lists.Words(context, entry, SendsReader.TargetsMax, Refuse);
+        var names = Lists.Words(context, entry, SendsReader.TargetsMax, Validate);
         foreach (var item in (entry.Value as YamlSequence)?.Items ?? [])
         {
             if (item is YamlScalar name && names.Contains(name.Value))
             {
-                context.Failing.Add(name);
+                context.DeadLetterSources.Add(name);
             }
         }
 
         return [.. names.Select(name => new FunctionAddress(context.App, name))];
     }
 
-    private static string? Refuse(string word) =>
+    private static string? Validate(string word) =>
         NameRules.RefuseFunction(word) is null ? null : "the name of a function of this app";
 }

@@ -7,9 +7,9 @@ internal sealed class ErrorList(string file)
     public const int CountMax = 50;
 
     private readonly List<ManifestError> _errors = [];
-    private readonly List<ManifestError> _accepted = [];
+    private readonly List<ManifestError> _warnings = [];
 
-    public bool Any => _errors.Count > 0;
+    public bool HasErrors => _errors.Count > 0;
 
     /// <summary>
     /// Whether <see cref="AddIneffective"/> adds warnings instead of errors. Used for manifests
@@ -18,7 +18,7 @@ internal sealed class ErrorList(string file)
     public bool AcceptsIneffective { get; init; }
 
     /// <summary>Warnings about settings without effect.</summary>
-    public IReadOnlyList<ManifestError> Accepted => _accepted;
+    public IReadOnlyList<ManifestError> Warnings => _warnings;
 
     /// <summary>
     /// Reports a setting that has no effect, such as a pattern that matches no key.
@@ -29,9 +29,9 @@ internal sealed class ErrorList(string file)
         {
             Add(at, message, expected);
         }
-        else if (_accepted.Count < CountMax)
+        else if (_warnings.Count < CountMax)
         {
-            _accepted.Add(new ManifestError(file, at.Line, at.Column, message, expected));
+            _warnings.Add(new ManifestError(file, at.Line, at.Column, message, expected));
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class ErrorList(string file)
     /// <summary>Throws an exception if the list contains errors.</summary>
     public void ThrowIfAny(string? app)
     {
-        if (Any)
+        if (HasErrors)
         {
             throw new ManifestException(app, Sorted);
         }
@@ -61,7 +61,7 @@ internal sealed class ErrorList(string file)
     /// </summary>
     public void ThrowIfAnyOfCluster()
     {
-        if (Any)
+        if (HasErrors)
         {
             throw ManifestException.OfCluster(Sorted);
         }

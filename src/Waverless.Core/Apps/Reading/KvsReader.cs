@@ -57,7 +57,7 @@ internal sealed class KvsReader(ManifestContext context, string function)
     private void ReadPattern(YamlEntry entry)
     {
         // Use a dummy pattern in place of an invalid one, so that later patterns keep their indices.
-        var pattern = context.Pattern(entry.Key, foreign: true) ?? Placeholder;
+        var pattern = context.ParsePattern(entry.Key, foreign: true) ?? InvalidPattern;
         var (operations, placeholder) = (entry.Value, (int?)null);
         if (entry.Value is YamlMapping)
         {
@@ -66,7 +66,9 @@ internal sealed class KvsReader(ManifestContext context, string function)
             operations = fields["ops"]?.Value;
         }
 
-        var allowed = operations is null ? Missing(entry) : ReadOperations(operations, pattern);
+        var allowed = operations is null
+            ? ReportNoOperations(entry)
+            : ReadOperations(operations, pattern);
         _grants.Add(
             new KeyPatternGrant(pattern, allowed)
             {
@@ -76,9 +78,9 @@ internal sealed class KvsReader(ManifestContext context, string function)
         );
     }
 
-    private static KeyPattern Placeholder { get; } = KeyPattern.Parse("invalid");
+    private static KeyPattern InvalidPattern { get; } = KeyPattern.Parse("invalid");
 
-    private KeyOperations Missing(YamlEntry entry)
+    private KeyOperations ReportNoOperations(YamlEntry entry)
     {
         context.Errors.Add(entry.Value, $"{entry.Key.Kind} has no operations", "ops: [...]");
         return KeyOperations.None;

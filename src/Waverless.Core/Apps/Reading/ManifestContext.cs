@@ -25,10 +25,10 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     /// Names of this app's functions whose dead letters trigger other functions. The names are
     /// checked after all functions have been read.
     /// </summary>
-    public List<YamlScalar> Failing { get; } = [];
+    public List<YamlScalar> DeadLetterSources { get; } = [];
 
     /// <summary>Parses a key pattern. Adds an error and returns null if it is not valid.</summary>
-    public KeyPattern? Pattern(YamlScalar text, bool foreign)
+    public KeyPattern? ParsePattern(YamlScalar text, bool foreign)
     {
         const string Example = "a pattern such as count, slice_{} or log/{*}";
         if (!KeyPattern.TryParse(text.Value, out var pattern, out var reason))

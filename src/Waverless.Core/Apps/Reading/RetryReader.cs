@@ -22,12 +22,12 @@ internal static class RetryReader
         var fields = Fields.Of(entry.Value, ManifestKeys.Retry, "'retry'", context.Errors);
         return new FunctionRetry
         {
-            Always = Rule(context, fields).Over(defaults.Always),
-            On = fields["on"] is { } on ? Classes(context, on, defaults.On) : defaults.On,
+            Always = ReadRule(context, fields).WithDefaults(defaults.Always),
+            On = fields["on"] is { } on ? ReadClasses(context, on, defaults.On) : defaults.On,
         };
     }
 
-    private static ImmutableSortedDictionary<ErrorClass, RetryRule> Classes(
+    private static ImmutableSortedDictionary<ErrorClass, RetryRule> ReadClasses(
         ManifestContext context,
         YamlEntry on,
         ImmutableSortedDictionary<ErrorClass, RetryRule> defaults
@@ -54,13 +54,13 @@ internal static class RetryReader
             var known = ManifestKeys.RetryRule;
             var own = Fields.Of(entry.Value, known, $"'{entry.Name}'", context.Errors);
             var wider = rules.GetValueOrDefault(error, RetryRule.Inherited);
-            rules[error] = Rule(context, own).Over(wider);
+            rules[error] = ReadRule(context, own).WithDefaults(wider);
         }
 
         return rules.ToImmutable();
     }
 
-    private static RetryRule Rule(ManifestContext context, Fields fields)
+    private static RetryRule ReadRule(ManifestContext context, Fields fields)
     {
         var scalars = context.Scalars;
         var (least, most) = (RetryRule.PauseMin, RetryRule.PauseMax);

@@ -10,7 +10,7 @@ internal static class SendsReader
 
     public static ImmutableArray<FunctionAddress> Read(ManifestContext context, YamlEntry? entry)
     {
-        var words = Lists.Words(context, entry, TargetsMax, Refuse);
+        var words = Lists.Words(context, entry, TargetsMax, Validate);
         if (words.IsEmpty)
         {
             return [];
@@ -54,7 +54,7 @@ internal static class SendsReader
         }
     }
 
-    private static string? Refuse(string word) =>
+    private static string? Validate(string word) =>
         FunctionAddress.TryParse(word, out _) || NameRules.RefuseFunction(word) is null
             ? null
             : "'app/function', or the name of a function of this app";

@@ -54,29 +54,29 @@ internal static class SettingsReader
                             context,
                             fields["sensitive"],
                             SensitiveFields.NamesMax,
-                            RefuseSetting
+                            ValidateSetting
                         )
                     )
                     .Distinct(StringComparer.Ordinal),
             ],
             Retry = RetryReader.Read(context, fields["retry"], defaults.Retry),
             Batch = BatchReader.Read(context, fields["batch"], defaults.Batch),
-            Env = Lists.Pairs(context, fields["env"], defaults.Env, RefuseVariable),
-            Config = Lists.Pairs(context, fields["config"], defaults.Config, RefuseSetting),
+            Env = Lists.Pairs(context, fields["env"], defaults.Env, ValidateVariable),
+            Config = Lists.Pairs(context, fields["config"], defaults.Config, ValidateSetting),
             HttpOut = fields["http_out"] is { } hosts
-                ? Lists.Words(context, hosts, HostsMax, HostSyntax.Refuse)
+                ? Lists.Words(context, hosts, HostsMax, HostSyntax.Validate)
                 : defaults.HttpOut,
         };
     }
 
-    private static string? RefuseVariable(string name) =>
+    private static string? ValidateVariable(string name) =>
         name.Length is > 0 and <= NameRules.LengthMax
         && !char.IsAsciiDigit(name[0])
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
             ? null
             : "a name of letters, digits and '_', not beginning with a digit";
 
-    private static string? RefuseSetting(string name) =>
+    private static string? ValidateSetting(string name) =>
         name.Length is > 0 and <= NameRules.LengthMax && !name.Any(char.IsControl)
             ? null
             : $"a name of 1 to {NameRules.LengthMax} characters";

@@ -15,14 +15,14 @@ internal static class SharesReader
         var shares = ImmutableArray.CreateBuilder<AppShare>();
         foreach (var app in Entries(context, entry))
         {
-            if ((NameRules.RefuseApp(app.Name) ?? RefuseSelf(context, app)) is { } why)
+            if ((NameRules.RefuseApp(app.Name) ?? ValidateNotSelf(context, app)) is { } why)
             {
                 context.Errors.Add(app.Key, $"The app name {app.Key.Kind} {why}");
             }
 
             foreach (var share in Entries(context, app))
             {
-                if (context.Pattern(share.Key, foreign: false) is { } pattern)
+                if (context.ParsePattern(share.Key, foreign: false) is { } pattern)
                 {
                     var operations = ReadOperations(context, share);
                     var line = share.Key.Line;
@@ -43,7 +43,7 @@ internal static class SharesReader
         return shares.ToImmutable();
     }
 
-    private static string? RefuseSelf(ManifestContext context, YamlEntry app) =>
+    private static string? ValidateNotSelf(ManifestContext context, YamlEntry app) =>
         app.Name == context.App ? "is the name of this app" : null;
 
     private static ImmutableArray<YamlEntry> Entries(ManifestContext context, YamlEntry? entry)

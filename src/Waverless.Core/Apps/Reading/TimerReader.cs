@@ -71,7 +71,7 @@ internal static class TimerReader
         }
 
         var problem = $"'{entry!.Name}' is {entry.Value.Kind}";
-        if (TimerSyntax.Explain(text) is { } reason)
+        if (TimerSyntax.FindCronError(text) is { } reason)
         {
             problem += $". {reason.TrimEnd('.')}";
         }

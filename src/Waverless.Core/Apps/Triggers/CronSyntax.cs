@@ -13,7 +13,7 @@ internal static class CronSyntax
     private static readonly char[] Blanks = [' ', '\t'];
 
     /// <summary>Returns the expression with its fields separated by single spaces.</summary>
-    public static string Normal(string expression) => string.Join(' ', Fields(expression));
+    public static string Normalize(string expression) => string.Join(' ', Fields(expression));
 
     public static bool TryParse(
         string expression,

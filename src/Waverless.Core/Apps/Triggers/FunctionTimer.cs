@@ -91,7 +91,7 @@ public sealed record FunctionTimer
             && CronSyntax.TryFindZone(zone, out _, out reason)
             ? new FunctionTimer
             {
-                Cron = CronSyntax.Normal(expression),
+                Cron = CronSyntax.Normalize(expression),
                 Zone = CronSyntax.IanaName(zone),
                 WindowsZone = CronSyntax.IanaName(zone) == zone ? null : zone,
             }

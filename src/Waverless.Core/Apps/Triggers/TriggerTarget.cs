@@ -31,21 +31,21 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     /// Triggers of the same function that take precedence over this trigger. This trigger ignores the
     /// keys that they match, so a change starts the function only once.
     /// </summary>
-    public ImmutableArray<TriggerTarget> Rivals { get; init; } = [];
+    public ImmutableArray<TriggerTarget> PriorTriggers { get; init; } = [];
 
     /// <summary>
     /// Returns whether this trigger starts the function when the given key changes.
     /// </summary>
     public bool Matches(ReadOnlySpan<byte> key)
     {
-        if (!Means(key))
+        if (!WatchesKey(key))
         {
             return false;
         }
 
-        foreach (var rival in Rivals)
+        foreach (var rival in PriorTriggers)
         {
-            if (rival.Means(key))
+            if (rival.WatchesKey(key))
             {
                 return false;
             }
@@ -62,7 +62,7 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
         Trigger.Kind == other.Trigger.Kind
         || (Trigger.Kind, other.Trigger.Kind) == (KeyTriggerKind.Set, KeyTriggerKind.New);
 
-    private bool Means(ReadOnlySpan<byte> key) =>
+    private bool WatchesKey(ReadOnlySpan<byte> key) =>
         Trigger.Pattern.Matches(key)
         && (Shares.IsDefault || IsShared(key))
         && !IndexKeys.AreHiddenFrom(Trigger.Pattern, key);

@@ -21,13 +21,13 @@ internal sealed class FunctionRuns(FunctionAddress function)
     /// <summary>
     /// Time series of the last day. Null if the function is not among the busiest.
     /// </summary>
-    public RunTimeSeries? Course { get; private set; }
+    public RunTimeSeries? TimeSeries { get; private set; }
 
     /// <summary>Weighted number of invocations. Older invocations have a lower weight.</summary>
-    public double Busyness { get; private set; }
+    public double ActivityScore { get; private set; }
 
     /// <summary>Whether the node has removed these statistics. Later counts are lost.</summary>
-    public bool IsForgotten { get; set; }
+    public bool IsEvicted { get; set; }
 
     /// <summary>
     /// Start of the last time step in which an invocation ended, in Unix seconds.
@@ -35,13 +35,13 @@ internal sealed class FunctionRuns(FunctionAddress function)
     public long LastSeen { get; set; }
 
     /// <summary>Ends a time step. Returns false if no invocation ended in it.</summary>
-    public bool Close(long start, out RunCounts counts)
+    public bool EndStep(long start, out RunCounts counts)
     {
         const double Fading = 0.98;
         var sum = new RunSum();
         Tally.AddTo(sum, take: true);
         counts = default;
-        Busyness = (Busyness * Fading) + sum.Invocations;
+        ActivityScore = (ActivityScore * Fading) + sum.Invocations;
         while (_recent.TryPeek(out var old) && old.Start <= start - RunLimits.WindowSeconds)
         {
             _recent.Dequeue();
@@ -59,17 +59,17 @@ internal sealed class FunctionRuns(FunctionAddress function)
         _coldStarts += counts.ColdStarts;
         var step = new RunStep(start, counts);
         _recent.Enqueue(step);
-        Course?.Add(step);
+        TimeSeries?.Add(step);
         return true;
     }
 
     /// <summary>Starts to record a time series for this function, or discards the time series.</summary>
-    public void Follow(bool isFollowed)
+    public void SetTimeSeries(bool isFollowed)
     {
-        Course = isFollowed ? new RunTimeSeries() : null;
+        TimeSeries = isFollowed ? new RunTimeSeries() : null;
         foreach (var step in _recent)
         {
-            Course?.Add(step);
+            TimeSeries?.Add(step);
         }
     }
 

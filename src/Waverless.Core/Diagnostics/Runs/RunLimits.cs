@@ -12,7 +12,7 @@ internal static class RunLimits
     /// <summary>
     /// Maximum number of functions with their own time series. The busiest functions are selected.
     /// </summary>
-    public const int CoursesMax = 32;
+    public const int TimeSeriesMax = 32;
 
     /// <summary>Length of a short time step in seconds.</summary>
     public const int StepSeconds = 10;
@@ -20,7 +20,7 @@ internal static class RunLimits
     /// <summary>
     /// Number of seconds for which a time series keeps data at a resolution of <see cref="StepSeconds"/>.
     /// </summary>
-    public const int StepsKeptSeconds = 3_600;
+    public const int StepRetentionSeconds = 3_600;
 
     /// <summary>Length of a long time step in seconds.</summary>
     public const int LongStepSeconds = 300;
@@ -29,7 +29,7 @@ internal static class RunLimits
     /// Number of seconds for which a time series keeps data at a resolution of
     /// <see cref="LongStepSeconds"/>.
     /// </summary>
-    public const int LongStepsKeptSeconds = 86_400;
+    public const int LongStepRetentionSeconds = 86_400;
 
     /// <summary>
     /// Length in seconds of the period that <see cref="RunWindow"/> covers, including the current

@@ -79,13 +79,13 @@ internal sealed class RunSum
         return LogBuckets.Middle(last) * MsPerMicro;
     }
 
-    public RunCounts ToCounts() => new(Invocations, Failures, ColdStarts, Times());
+    public RunCounts ToCounts() => new(Invocations, Failures, ColdStarts, EncodeTimes());
 
     /// <summary>
     /// Encodes the histogram. Each non-empty bucket is written as two LEB128 numbers: the distance
     /// from the previous non-empty bucket, and the count.
     /// </summary>
-    private byte[] Times()
+    private byte[] EncodeTimes()
     {
         Span<byte> room = stackalloc byte[LogBuckets.Count * (1 + Leb128.BytesMax)];
         var (length, last) = (0, 0);

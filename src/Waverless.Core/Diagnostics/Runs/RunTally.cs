@@ -17,7 +17,7 @@ internal sealed class RunTally
     private uint _coldStarts;
     private uint _coldStartsTaken;
 
-    public void Ended(long micros, bool hasFailed, bool wasCold)
+    public void Record(long micros, bool hasFailed, bool wasCold)
     {
         Interlocked.Increment(ref _times[LogBuckets.Of(micros)]);
         if (hasFailed)

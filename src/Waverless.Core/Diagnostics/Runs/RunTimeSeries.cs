@@ -13,7 +13,7 @@ internal sealed class RunTimeSeries
 
     public void Add(in RunStep step)
     {
-        Keep(_steps, step, RunLimits.StepsKeptSeconds);
+        AddAndTrim(_steps, step, RunLimits.StepRetentionSeconds);
         var start = step.Start - (step.Start % RunLimits.LongStepSeconds);
         if (_long.Start == start)
         {
@@ -23,7 +23,7 @@ internal sealed class RunTimeSeries
 
         if (_long.Start > 0)
         {
-            Keep(_longSteps, _long, RunLimits.LongStepsKeptSeconds);
+            AddAndTrim(_longSteps, _long, RunLimits.LongStepRetentionSeconds);
         }
 
         _long = step with { Start = start };
@@ -36,7 +36,7 @@ internal sealed class RunTimeSeries
     public IEnumerable<RunStep> Since(long start, bool inLongSteps) =>
         (inLongSteps ? _longSteps.Append(_long) : _steps).Where(step => step.Start >= start);
 
-    private static void Keep(Queue<RunStep> steps, in RunStep step, int seconds)
+    private static void AddAndTrim(Queue<RunStep> steps, in RunStep step, int seconds)
     {
         steps.Enqueue(step);
         while (steps.Peek().Start <= step.Start - seconds)

@@ -17,7 +17,7 @@ internal static class IndexText
     // EscapedOffset.
     private const byte Escape = (byte)'"';
     private const int EscapedOffset = 0x30;
-    private const byte CutOff = (byte)'~';
+    private const byte TruncationMark = (byte)'~';
 
     // U+E000 to U+FFFF sort after supplementary characters in UTF-16, but before them in UTF-8. To get
     // the UTF-16 order, characters in this range are prefixed with U+10FFFF.
@@ -36,8 +36,8 @@ internal static class IndexText
             {
                 into.Truncate(before);
                 into.Write(Escape);
-                into.Write(CutOff);
-                KeyPart.Hash(into, text);
+                into.Write(TruncationMark);
+                KeyPart.WriteHash(into, text);
                 return;
             }
         }
@@ -60,7 +60,7 @@ internal static class IndexText
 
         if (rune.Value is Largest or (>= FirstHigh and <= LastHigh))
         {
-            Utf8(into, new Rune(Largest));
+            WriteUtf8(into, new Rune(Largest));
             if (rune.Value == Largest)
             {
                 into.Write((byte)'#');
@@ -68,10 +68,10 @@ internal static class IndexText
             }
         }
 
-        Utf8(into, rune);
+        WriteUtf8(into, rune);
     }
 
-    private static void Utf8(KeyBuffer into, Rune rune)
+    private static void WriteUtf8(KeyBuffer into, Rune rune)
     {
         Span<byte> bytes = stackalloc byte[4];
         into.Write(bytes[..rune.EncodeToUtf8(bytes)]);

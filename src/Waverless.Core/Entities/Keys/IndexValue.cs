@@ -16,7 +16,7 @@ internal static class IndexValue
     /// <summary>First byte of a value that is not null.</summary>
     public const byte Present = (byte)'=';
 
-    private const string Time = "yyyy-MM-ddTHH:mm:ss.FFFFFFF";
+    private const string TimeFormat = "yyyy-MM-ddTHH:mm:ss.FFFFFFF";
 
     /// <summary>Appends a value.</summary>
     /// <exception cref="NotSupportedException">Values of this type have no order.</exception>
@@ -49,10 +49,10 @@ internal static class IndexValue
                 IndexNumber.Write(into, number);
                 break;
             case DateTimeOffset time:
-                into.Write(time.UtcDateTime, Time);
+                into.Write(time.UtcDateTime, TimeFormat);
                 break;
             case DateTime time:
-                into.Write(time, Time);
+                into.Write(time, TimeFormat);
                 break;
             case DateOnly date:
                 into.Write(date, "yyyy-MM-dd");

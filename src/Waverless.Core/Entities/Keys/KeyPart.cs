@@ -26,7 +26,7 @@ internal static class KeyPart
         switch (value)
         {
             case string text:
-                Text(into, text);
+                WriteText(into, text);
                 break;
             case Guid id:
                 into.Write(id, "D");
@@ -46,7 +46,7 @@ internal static class KeyPart
                     "A part of an entity's key is null."
                 );
             default:
-                Text(into, Convert.ToString(value, CultureInfo.InvariantCulture) ?? "");
+                WriteText(into, Convert.ToString(value, CultureInfo.InvariantCulture) ?? "");
                 break;
         }
     }
@@ -54,14 +54,14 @@ internal static class KeyPart
     /// <summary>
     /// Hashes a string and appends the first <see cref="HashDigits"/> digits to a buffer.
     /// </summary>
-    public static void Hash(KeyBuffer into, string text)
+    public static void WriteHash(KeyBuffer into, string text)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(MemoryMarshal.AsBytes(text.AsSpan()), hash);
         into.Write(Convert.ToHexString(hash).AsSpan(0, HashDigits));
     }
 
-    private static void Text(KeyBuffer into, string text)
+    private static void WriteText(KeyBuffer into, string text)
     {
         var start = into.Length;
         if (IsPlain(text))
@@ -74,12 +74,12 @@ internal static class KeyPart
         var cut = into.Length;
         foreach (var rune in text.EnumerateRunes())
         {
-            Rune(into, rune);
+            WriteRune(into, rune);
             if (into.Length - start > BytesMax)
             {
                 into.Truncate(cut);
                 into.Write(Marker);
-                Hash(into, text);
+                WriteHash(into, text);
                 return;
             }
 
@@ -90,7 +90,7 @@ internal static class KeyPart
         }
     }
 
-    private static void Rune(KeyBuffer into, Rune rune)
+    private static void WriteRune(KeyBuffer into, Rune rune)
     {
         if (rune.IsAscii && char.IsAsciiLetterOrDigit((char)rune.Value))
         {

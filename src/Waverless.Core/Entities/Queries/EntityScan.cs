@@ -13,30 +13,30 @@ namespace Waverless.Entities.Queries;
 internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long count)
     where T : class, IEntity<T>
 {
-    private KvRange? _rest = plan.Range;
-    private bool _isBegun;
+    private KvRange? _remaining = plan.Range;
+    private bool _isStarted;
 
     /// <summary>Returns the next entries. Null after the last one.</summary>
     public async ValueTask<IReadOnlyList<KvEntry>?> ReadAsync()
     {
-        if (plan.Index is { } index && !_isBegun)
+        if (plan.Index is { } index && !_isStarted)
         {
-            _isBegun = true;
+            _isStarted = true;
             var state = await IndexState.ReadAsync(store, T.Entity.StateKey);
             if (!state.Contains(index.Name))
             {
-                _rest = null;
+                _remaining = null;
                 return await ComputeAsync(index);
             }
         }
 
-        if (_rest is not { } range || KeyOrder.Instance.Compare(range.From, range.To) >= 0)
+        if (_remaining is not { } range || KeyOrder.Instance.Compare(range.From, range.To) >= 0)
         {
             return null;
         }
 
         var page = await store.ScanAsync(range with { Limit = (int)Math.Min(count, int.MaxValue) });
-        _rest = page.Next is { } next ? range.ContinueAt(next) : null;
+        _remaining = page.Next is { } next ? range.ContinueAt(next) : null;
 
         var entries = plan.Index is null
             ? [.. page.Entries.Where(T.Entity.IsEntity)]

@@ -54,7 +54,7 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
 
         var index =
             type.Indexes.FirstOrDefault(index => Serves(index, fixedNames, sorted))
-            ?? throw Missing([.. fixedNames, .. sorted]);
+            ?? throw MissingIndex([.. fixedNames, .. sorted]);
         return new QueryPlan<T>(
             index,
             RangeOf(index, equal, limits) with
@@ -127,7 +127,7 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
     private static KvKey Smaller(KvKey left, KvKey right) =>
         KeyOrder.Instance.Compare(left, right) <= 0 ? left : right;
 
-    private static InvalidOperationException Missing(IReadOnlyCollection<string> properties)
+    private static InvalidOperationException MissingIndex(IReadOnlyCollection<string> properties)
     {
         var names = new StringBuilder().AppendJoin(
             ", ",

@@ -33,7 +33,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             // exists.
             var old =
                 IsNew ? Describe(null, null)
-                : store.Recall(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known
+                : store.GetCached(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known
                 : Describe(await store.GetAsync(key));
             var result = await CommitAsync(state, old, value);
             if (
@@ -84,11 +84,11 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         var result = await store.CommitAsync(_batch);
         if (isStateChanged || result.FailedCondition == 0)
         {
-            store.ForgetState(T.Entity.StateKey);
+            store.InvalidateState(T.Entity.StateKey);
         }
 
         var isStored = result.IsCommitted && value is not null;
-        store.Remember(
+        store.SetCached(
             key,
             isStored ? new StoredEntity(T.Entity, result.Revision.Number, indexKeys) : null
         );

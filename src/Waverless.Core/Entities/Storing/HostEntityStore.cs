@@ -9,9 +9,9 @@ namespace Waverless.Entities.Storing;
 /// </summary>
 internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IEntityStore
 {
-    private static readonly ConditionalWeakTable<IKvStore, KnownEntities> All = [];
+    private static readonly ConditionalWeakTable<IKvStore, EntityCache> Caches = [];
 
-    private readonly KnownEntities _known = All.GetValue(store, static _ => new KnownEntities());
+    private readonly EntityCache _cache = Caches.GetValue(store, static _ => new EntityCache());
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => store.GetAsync(key, ct);
 
@@ -24,19 +24,19 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
     public async ValueTask<IndexState> ExpectStateAsync(KvKey key)
     {
-        if (_known.States.TryGetValue(key, out var known))
+        if (_cache.States.TryGetValue(key, out var known))
         {
             return known;
         }
 
         var state = await IndexState.ReadAsync(this, key);
-        _known.States[key] = state;
+        _cache.States[key] = state;
         return state;
     }
 
-    public void ForgetState(KvKey key) => _known.States.TryRemove(key, out _);
+    public void InvalidateState(KvKey key) => _cache.States.TryRemove(key, out _);
 
-    public StoredEntity? Recall(KvKey key) => _known.Find(key);
+    public StoredEntity? GetCached(KvKey key) => _cache.Find(key);
 
-    public void Remember(KvKey key, StoredEntity? entity) => _known.Keep(key, entity);
+    public void SetCached(KvKey key, StoredEntity? entity) => _cache.Set(key, entity);
 }

@@ -21,7 +21,7 @@ internal interface IEntityStore
     /// Discards the cached index state of an entity type. Called if that state was outdated or a
     /// commit has changed it.
     /// </summary>
-    void ForgetState(KvKey key)
+    void InvalidateState(KvKey key)
     {
         // Only stores that cache index states override this method.
     }
@@ -33,12 +33,12 @@ internal interface IEntityStore
     /// Returns the cached state of an entity, or null if the entity must be read. The state can be
     /// outdated. A commit that is conditional on an outdated state fails.
     /// </summary>
-    StoredEntity? Recall(KvKey key) => null;
+    StoredEntity? GetCached(KvKey key) => null;
 
     /// <summary>
     /// Caches the state of an entity after a commit. A null state removes the entity from the cache.
     /// </summary>
-    void Remember(KvKey key, StoredEntity? entity)
+    void SetCached(KvKey key, StoredEntity? entity)
     {
         // Only stores that cache entities override this method.
     }

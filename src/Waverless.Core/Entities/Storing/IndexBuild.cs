@@ -118,7 +118,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         {
             if (bytes > BytesPerCommit)
             {
-                Continue(entry.Key);
+                SaveProgress(entry.Key);
                 return;
             }
 
@@ -131,7 +131,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
 
         if (page.Next is { } next)
         {
-            Continue(next);
+            SaveProgress(next);
             return;
         }
 
@@ -139,7 +139,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         _batch.Delete(T.Entity.BuildKey);
     }
 
-    private void Continue(KvKey next) =>
+    private void SaveProgress(KvKey next) =>
         _batch.Set(T.Entity.BuildKey, (byte[])[Adding, .. next.Span]);
 
     private void Add(List<EntityIndex<T>> missing, KvEntry entry)

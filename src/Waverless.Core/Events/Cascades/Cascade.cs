@@ -16,7 +16,7 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     // partition move. To limit memory use, _ended replaces _endedBefore when _ended is full.
     private HashSet<EventId> _ended = [];
     private HashSet<EventId> _endedBefore = [];
-    private readonly TaskCompletionSource _answered = new(
+    private readonly TaskCompletionSource _completion = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly long _began = time.GetTimestamp();
@@ -31,10 +31,10 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     public CascadeRef Root { get; } = root;
 
     /// <summary>Completes when the cascade has finished or when the caller stops waiting.</summary>
-    public Task Answered => _answered.Task;
+    public Task Completion => _completion.Task;
 
     /// <summary>Ends the caller's wait before the cascade has finished.</summary>
-    public void GiveUp() => _answered.TrySetResult();
+    public void StopWaiting() => _completion.TrySetResult();
 
     public void Created(EventId id)
     {
@@ -61,7 +61,7 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
                 _endedEarly.Add(id);
             }
 
-            Remember(id);
+            RecordEnded(id);
             _invocations++;
             _failures += failed ? 1 : 0;
             _depthMax = Math.Max(_depthMax, depth);
@@ -101,7 +101,7 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
         }
     }
 
-    public CascadeReport Report()
+    public CascadeReport CreateReport()
     {
         lock (_lock)
         {
@@ -121,7 +121,7 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
 
     private bool HasEnded(EventId id) => _ended.Contains(id) || _endedBefore.Contains(id);
 
-    private void Remember(EventId id)
+    private void RecordEnded(EventId id)
     {
         if (_ended.Count == CascadeLimits.EndedMax / 2)
         {
@@ -135,7 +135,7 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     {
         if (IsFinished)
         {
-            _answered.TrySetResult();
+            _completion.TrySetResult();
         }
     }
 }

@@ -49,13 +49,13 @@ internal sealed class CascadeRegistry(
         }
 
         await using var registration = ct.UnsafeRegister(
-            static state => ((Cascade)state!).GiveUp(),
+            static state => ((Cascade)state!).StopWaiting(),
             cascade
         );
 
         // Cancellation uses the callback above instead of Task.WaitAsync, which would continue on the
         // thread pool and not on the node's scheduler.
-        await cascade.Answered;
+        await cascade.Completion;
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class CascadeRegistry(
         _stopped = true;
         foreach (var cascade in _open.Values)
         {
-            cascade.GiveUp();
+            cascade.StopWaiting();
         }
     }
 
@@ -74,11 +74,11 @@ internal sealed class CascadeRegistry(
     /// Returns whether a caller may be waiting for a cascade. A cascade that began on another node
     /// counts as awaited unless its id is 0.
     /// </summary>
-    public bool IsAwaited(in CascadeRef cascade) => IsForeign(cascade) || Find(cascade) is not null;
+    public bool IsAwaited(in CascadeRef cascade) => IsRemote(cascade) || Find(cascade) is not null;
 
     public void Created(in CascadeRef of, EventId id)
     {
-        if (IsForeign(of))
+        if (IsRemote(of))
         {
             reporter!.Created(of, id);
         }
@@ -90,7 +90,7 @@ internal sealed class CascadeRegistry(
 
     public void Ended(in CascadeRef of, EventId id, bool failed)
     {
-        if (IsForeign(of))
+        if (IsRemote(of))
         {
             reporter!.Ended(of, id, failed);
         }
@@ -106,7 +106,7 @@ internal sealed class CascadeRegistry(
     /// </summary>
     public void Deferred(in CascadeRef of, int count)
     {
-        if (IsForeign(of))
+        if (IsRemote(of))
         {
             reporter!.Deferred(of, count);
         }
@@ -121,7 +121,7 @@ internal sealed class CascadeRegistry(
     /// </summary>
     public void Dropped(in CascadeRef of, EventId id)
     {
-        if (IsForeign(of))
+        if (IsRemote(of))
         {
             reporter!.Dropped(of, id);
         }
@@ -131,7 +131,7 @@ internal sealed class CascadeRegistry(
         }
     }
 
-    private bool IsForeign(in CascadeRef of) =>
+    private bool IsRemote(in CascadeRef of) =>
         of.Id != 0 && of.RootNode != nodeId && reporter is not null;
 
     private Cascade? Find(in CascadeRef of) =>

@@ -14,13 +14,13 @@ internal sealed class DeadLetterKeeper : IDisposable
     private const int PerCommitMax = 256;
 
     /// <summary>Minimum time between two checks for expired dead letters.</summary>
-    private static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinCheckInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan WaitMax = TimeSpan.FromDays(20);
+    private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromDays(20);
 
     private readonly EventParts _parts;
     private readonly ITimer _timer;
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly Gate _changeGate = new(concurrency: 1, queueMax: int.MaxValue);
     private int _isArmed;
 
     public DeadLetterKeeper(EventParts parts)
@@ -49,7 +49,7 @@ internal sealed class DeadLetterKeeper : IDisposable
     {
         var letter = new DeadLetter(id, record, IsParked: false);
         Index.Add(id, letter.FailedMs, record.EncodedBytes);
-        _parts.Metrics.Buried(id.Address, letter.Error);
+        _parts.Metrics.DeadLettered(id.Address, letter.Error);
         var app = id.Partition.App;
         if (!HasRoom(app) && Suspended.Suspend(lane))
         {
@@ -77,7 +77,7 @@ internal sealed class DeadLetterKeeper : IDisposable
     /// <summary>Adds the stored dead letters of the given partitions to the index.</summary>
     public async Task LoadAsync(IReadOnlyCollection<PartitionId> partitions)
     {
-        using var turn = await TakeTurnAsync(CancellationToken.None);
+        using var turn = await LockAsync(CancellationToken.None);
         foreach (var partition in partitions)
         {
             var functions = await _parts.Engine.ReadEventFunctionsAsync(
@@ -138,10 +138,10 @@ internal sealed class DeadLetterKeeper : IDisposable
     /// Waits for the exclusive right to change dead letters. Disposing the result releases this
     /// right.
     /// </summary>
-    public async ValueTask<IDisposable> TakeTurnAsync(CancellationToken ct)
+    public async ValueTask<IDisposable> LockAsync(CancellationToken ct)
     {
-        await _turn.EnterAsync(ct);
-        return new Turn(_turn);
+        await _changeGate.EnterAsync(ct);
+        return new LockReleaser(_changeGate);
     }
 
     /// <summary>
@@ -192,13 +192,13 @@ internal sealed class DeadLetterKeeper : IDisposable
         Interlocked.Exchange(ref _isArmed, 0);
         if (!_parts.Tasks.IsStopping)
         {
-            _parts.Tasks.Start(ExpireInTurnAsync);
+            _parts.Tasks.Start(LockAndExpireAsync);
         }
     }
 
-    private async Task ExpireInTurnAsync()
+    private async Task LockAndExpireAsync()
     {
-        using (await TakeTurnAsync(CancellationToken.None))
+        using (await LockAsync(CancellationToken.None))
         {
             await ExpireAsync();
         }
@@ -233,7 +233,11 @@ internal sealed class DeadLetterKeeper : IDisposable
         }
 
         var dueMs = oldestMs + _parts.DeadLetters.Retention.TotalMilliseconds - _parts.NowMs;
-        var waitMs = Math.Clamp(dueMs, WaitMin.TotalMilliseconds, WaitMax.TotalMilliseconds);
+        var waitMs = Math.Clamp(
+            dueMs,
+            MinCheckInterval.TotalMilliseconds,
+            MaxCheckInterval.TotalMilliseconds
+        );
         try
         {
             _timer.Change(TimeSpan.FromMilliseconds(waitMs), Timeout.InfiniteTimeSpan);
@@ -244,7 +248,7 @@ internal sealed class DeadLetterKeeper : IDisposable
         }
     }
 
-    private sealed class Turn(Gate turn) : IDisposable
+    private sealed class LockReleaser(Gate turn) : IDisposable
     {
         public void Dispose() => turn.Exit();
     }

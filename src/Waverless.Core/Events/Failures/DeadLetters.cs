@@ -18,7 +18,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         ArgumentNullException.ThrowIfNull(query);
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(query.Limit, DeadLetterQuery.PageMax);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var letters = new List<DeadLetter>();
         await foreach (var letter in FindAllAsync(query, ct))
         {
@@ -35,7 +35,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default)
     {
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         if (parts.Parked.TryFind(id, out _, out var parked))
         {
             return new DeadLetter(id, parked.Record, IsParked: true);
@@ -53,9 +53,9 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default)
     {
-        await ready.Use().OrCancelledAsync(ct);
-        using var turn = await keeper.TakeTurnAsync(ct);
-        return await ReplayInTurnAsync([id], ct) == 1;
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        using var turn = await keeper.LockAsync(ct);
+        return await ReplayLockedAsync([id], ct) == 1;
     }
 
     public async ValueTask<int> ReplayAllAsync(
@@ -63,15 +63,15 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         CancellationToken ct = default
     )
     {
-        var ids = await IdsAsync(query, ct);
-        using var turn = await keeper.TakeTurnAsync(ct);
+        var ids = await GetIdsAsync(query, ct);
+        using var turn = await keeper.LockAsync(ct);
         var replayed = 0;
         foreach (var ofPartition in ids.GroupBy(id => id.Partition))
         {
             foreach (var chunk in ofPartition.Chunk(PerCommitMax))
             {
                 ct.ThrowIfCancellationRequested();
-                replayed += await ReplayInTurnAsync(chunk, ct);
+                replayed += await ReplayLockedAsync(chunk, ct);
             }
         }
 
@@ -80,16 +80,16 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<bool> DropAsync(DeadLetterId id, CancellationToken ct = default)
     {
-        await ready.Use().OrCancelledAsync(ct);
-        using var turn = await keeper.TakeTurnAsync(ct);
-        return await DropInTurnAsync([id], ct) == 1;
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        using var turn = await keeper.LockAsync(ct);
+        return await DropLockedAsync([id], ct) == 1;
     }
 
     public async ValueTask<int> DropAllAsync(DeadLetterQuery query, CancellationToken ct = default)
     {
-        var ids = await IdsAsync(query, ct);
-        using var turn = await keeper.TakeTurnAsync(ct);
-        return await DropInTurnAsync(ids, ct);
+        var ids = await GetIdsAsync(query, ct);
+        using var turn = await keeper.LockAsync(ct);
+        return await DropLockedAsync(ids, ct);
     }
 
     private static EventPosition Before(DeadLetterId id) =>
@@ -104,19 +104,19 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
                 Ordinal = int.MaxValue,
             };
 
-    private static StorageException Refused(PartitionId partition) =>
+    private static StorageException CommitRejected(PartitionId partition) =>
         new(
             StorageError.Failed,
             $"The store rejected a change in partition {partition}. See the node's log for the reason."
         );
 
-    private async ValueTask<List<DeadLetterId>> IdsAsync(
+    private async ValueTask<List<DeadLetterId>> GetIdsAsync(
         DeadLetterQuery query,
         CancellationToken ct
     )
     {
         ArgumentNullException.ThrowIfNull(query);
-        await ready.Use().OrCancelledAsync(ct);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
         var ids = new List<DeadLetterId>();
         await foreach (var letter in FindAllAsync(query, ct))
         {
@@ -189,7 +189,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
             .ThenBy(partition => partition.Number);
         foreach (var partition in partitions)
         {
-            foreach (var function in await FunctionsAsync(partition, query, ct))
+            foreach (var function in await GetFunctionsAsync(partition, query, ct))
             {
                 await foreach (var letter in MergeAsync(partition, function, query.After))
                 {
@@ -203,7 +203,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         }
     }
 
-    private async ValueTask<List<string>> FunctionsAsync(
+    private async ValueTask<List<string>> GetFunctionsAsync(
         PartitionId partition,
         DeadLetterQuery query,
         CancellationToken ct
@@ -272,7 +272,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     /// Replays dead letters and parked events of one partition. The dead letters share one commit.
     /// Parked events are committed separately.
     /// </summary>
-    private async ValueTask<int> ReplayInTurnAsync(DeadLetterId[] ids, CancellationToken ct)
+    private async ValueTask<int> ReplayLockedAsync(DeadLetterId[] ids, CancellationToken ct)
     {
         var replayed = 0;
         var commit = new Commit();
@@ -296,7 +296,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
                     EventState.Ready,
                     dueMs: 0,
                     id.Priority,
-                    Fresh(letter)
+                    ToReplayRecord(letter)
                 );
                 dead.Add(id);
             }
@@ -304,7 +304,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
         if (dead.Count > 0 && !await parts.Records.CommitAsync(dead[0].Partition, commit))
         {
-            throw Refused(dead[0].Partition);
+            throw CommitRejected(dead[0].Partition);
         }
 
         keeper.Removed(dead);
@@ -322,7 +322,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
     /// Returns the event record for replaying a dead letter. The new record has no failed attempts
     /// and is no longer part of the chain of events (cascade) that caused the original event.
     /// </summary>
-    private static EventRecord Fresh(DeadLetter letter) =>
+    private static EventRecord ToReplayRecord(DeadLetter letter) =>
         letter.Record with
         {
             Attempt = 0,
@@ -330,7 +330,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
             Cascade = default,
             Source = letter.Event,
             KeyRevision =
-                letter.Record.KeyRevision == 0 && letter.Record.Kind.IsOfKey()
+                letter.Record.KeyRevision == 0 && letter.Record.Kind.IsKeyChange()
                     ? letter.Id.Revision
                     : letter.Record.KeyRevision,
         };
@@ -356,7 +356,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         commit.Reschedule(lane.Utf8Function, parked.State, parked.Position, nowMs, record);
         if (!await parts.Records.CommitAsync(id.Partition, commit))
         {
-            throw Refused(id.Partition);
+            throw CommitRejected(id.Partition);
         }
 
         parts.Parked.Remove(id);
@@ -369,7 +369,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         return true;
     }
 
-    private async ValueTask<int> DropInTurnAsync(
+    private async ValueTask<int> DropLockedAsync(
         IReadOnlyList<DeadLetterId> ids,
         CancellationToken ct
     )
@@ -395,7 +395,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         var removed = await keeper.RemoveAsync(dead);
         if (removed < dead.Count)
         {
-            throw Refused(dead[removed].Partition);
+            throw CommitRejected(dead[removed].Partition);
         }
 
         foreach (var ofApp in ids.GroupBy(id => id.Partition.App))
@@ -423,7 +423,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         commit.Complete(lane.Utf8Function, parked.State, parked.Position);
         if (!await parts.Records.CommitAsync(id.Partition, commit))
         {
-            throw Refused(id.Partition);
+            throw CommitRejected(id.Partition);
         }
 
         parts.Parked.Remove(id);

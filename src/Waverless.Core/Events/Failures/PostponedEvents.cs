@@ -10,7 +10,7 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
 
     // Events that ended during the current read. The page that is being read may still contain
     // them. Null if no read is running.
-    private HashSet<(ulong Revision, int Ordinal)>? _gone;
+    private HashSet<(ulong Revision, int Ordinal)>? _removedInRead;
 
     public int Count => _known.Count;
 
@@ -44,7 +44,7 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     /// </summary>
     public bool AddRead(PendingEvent pending)
     {
-        if (_gone?.Contains(Key(pending)) == true || !_known.TryAdd(Key(pending), pending))
+        if (_removedInRead?.Contains(Key(pending)) == true || !_known.TryAdd(Key(pending), pending))
         {
             return false;
         }
@@ -54,18 +54,18 @@ internal sealed class PostponedEvents(int countMax, int bytesMax)
     }
 
     /// <summary>Returns whether the given object is the latest version of the event.</summary>
-    public bool Knows(PendingEvent pending) =>
+    public bool IsCurrent(PendingEvent pending) =>
         _known.TryGetValue(Key(pending), out var known) && known == pending;
 
     public void Remove(PendingEvent pending)
     {
         Bytes -= _known.Remove(Key(pending), out var former) ? former.Bytes : 0;
-        _gone?.Add(Key(pending));
+        _removedInRead?.Add(Key(pending));
     }
 
-    public void BeginRead() => _gone = [];
+    public void BeginRead() => _removedInRead = [];
 
-    public void EndRead() => _gone = null;
+    public void EndRead() => _removedInRead = null;
 
     private static (ulong, int) Key(PendingEvent pending) =>
         (pending.Position.Revision, pending.Position.Ordinal);

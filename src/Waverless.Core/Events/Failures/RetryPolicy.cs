@@ -16,10 +16,10 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     public const int AttemptsMaxDefault = 5;
 
     /// <summary>Default maximum delay before the second attempt.</summary>
-    public static readonly TimeSpan FirstDefault = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan DefaultFirstDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Default maximum delay before any attempt.</summary>
-    public static readonly TimeSpan LongestDefault = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DefaultMaxDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Returns the delay after the given number of failed attempts, based on the class of the last
@@ -29,7 +29,7 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// <param name="retry">Retry settings of the function.</param>
     /// <param name="error">Class of the last error.</param>
     /// <param name="attempts">Maximum number of attempts. Null to use the retry settings.</param>
-    public TimeSpan? After(
+    public TimeSpan? GetDelay(
         int failedAttempts,
         FunctionRetry retry,
         ErrorClass error,
@@ -46,7 +46,7 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
         var doublings = Math.Pow(2, Math.Min(failedAttempts - 1, 30));
         var ceilingMs = Math.Min(
             (rule.First ?? first).TotalMilliseconds * doublings,
-            (rule.Longest ?? Longest(rule)).TotalMilliseconds
+            (rule.Longest ?? GetMaxDelay(rule)).TotalMilliseconds
         );
         return Jitter(TimeSpan.FromMilliseconds(ceilingMs), rule.Jitter ?? RetryJitter.Equal);
     }
@@ -55,15 +55,15 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// <remarks>
     /// The node's maximum delay applies, but that value is tuned for the node's number of attempts.
     /// If the rule sets its own number of attempts, the result is capped at
-    /// <see cref="LongestDefault"/>.
+    /// <see cref="DefaultMaxDelay"/>.
     /// </remarks>
-    private TimeSpan Longest(RetryRule rule) =>
-        rule.Attempts is not null && longest > LongestDefault ? LongestDefault : longest;
+    private TimeSpan GetMaxDelay(RetryRule rule) =>
+        rule.Attempts is not null && longest > DefaultMaxDelay ? DefaultMaxDelay : longest;
 
     /// <summary>
     /// Returns the retry delay after an overload. An overload does not count as an attempt.
     /// </summary>
-    public TimeSpan WhenOverloaded() => Jitter(first, RetryJitter.Equal);
+    public TimeSpan GetOverloadDelay() => Jitter(first, RetryJitter.Equal);
 
     private TimeSpan Jitter(TimeSpan ceiling, RetryJitter jitter)
     {

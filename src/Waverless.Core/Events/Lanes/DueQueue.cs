@@ -13,7 +13,7 @@ internal sealed class DueQueue : IDisposable
     /// Minimum backward jump of the clock, in milliseconds, that moves the due times of the queued
     /// events. Smaller jumps are normal clock adjustments.
     /// </summary>
-    private const long StepMinMs = 1_000;
+    private const long ClockJumpMinMs = 1_000;
 
     private readonly Lock _lock = new();
     private PriorityQueue<(FunctionLane Lane, PendingEvent Pending), long> _waiting = new();
@@ -41,7 +41,7 @@ internal sealed class DueQueue : IDisposable
     {
         lock (_lock)
         {
-            Follow(_seenMs);
+            AdjustForClock(_seenMs);
             _waiting.Enqueue((lane, pending), dueMs);
             Arm();
         }
@@ -64,7 +64,7 @@ internal sealed class DueQueue : IDisposable
         {
             // The timer measures elapsed time. If the wall clock shows an earlier time than expected,
             // the clock was set back.
-            var nowMs = Follow(Math.Max(_seenMs, _firesMs));
+            var nowMs = AdjustForClock(Math.Max(_seenMs, _firesMs));
             (_timerDueMs, _firesMs) = (long.MaxValue, long.MinValue);
             while (_waiting.TryPeek(out var item, out var dueMs) && dueMs <= nowMs)
             {
@@ -77,7 +77,7 @@ internal sealed class DueQueue : IDisposable
 
         foreach (var (lane, pending) in due)
         {
-            lane.Due(pending);
+            lane.EnqueueDue(pending);
         }
     }
 
@@ -99,10 +99,10 @@ internal sealed class DueQueue : IDisposable
     /// Moves all due times back if the clock was set back. Returns the current time in Unix
     /// milliseconds.
     /// </summary>
-    private long Follow(long expectedMs)
+    private long AdjustForClock(long expectedMs)
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (nowMs < expectedMs - StepMinMs)
+        if (nowMs < expectedMs - ClockJumpMinMs)
         {
             var moved = new PriorityQueue<(FunctionLane, PendingEvent), long>(_waiting.Count);
             foreach (var (item, dueMs) in _waiting.UnorderedItems)

@@ -19,14 +19,14 @@ internal sealed class FunctionLane : IDisposable
     /// Maximum number of times that a processing loop polls for an event whose commit is still
     /// being written. The polls take about 0.1 ms in total.
     /// </summary>
-    private const int LookOutsMax = 100;
+    private const int PollsMax = 100;
 
     /// <summary>
     /// Idle time after which the lane starts a processing loop early, while the next event is still
     /// being committed. After a shorter idle time, the worker threads are still awake, so an early
     /// start gains nothing.
     /// </summary>
-    private static readonly TimeSpan AsleepAfter = TimeSpan.FromMilliseconds(0.5);
+    private static readonly TimeSpan IdleThreshold = TimeSpan.FromMilliseconds(0.5);
 
     private readonly Lock _lock = new();
     private readonly EventParts _parts;
@@ -36,10 +36,10 @@ internal sealed class FunctionLane : IDisposable
     private readonly LaneWindow _window;
     private readonly LaneDelays _delays;
     private int _drains;
-    private bool _isLookingOut;
+    private bool _isPolling;
     private bool _isSuspended;
     private int _arrivals;
-    private long _sleepsSince;
+    private long _idleSince;
 
     public FunctionLane(PartitionInbox inbox, string function, EventParts parts)
     {
@@ -63,7 +63,7 @@ internal sealed class FunctionLane : IDisposable
     public FunctionAddress Address => new(Inbox.Id.App, Function);
 
     /// <summary>Whether no event of the lane is running.</summary>
-    public bool IsQuiet
+    public bool IsIdle
     {
         get
         {
@@ -87,18 +87,18 @@ internal sealed class FunctionLane : IDisposable
     /// Prepares the lane for an event whose commit is about to be written. If the lane has been
     /// idle for a while, a processing loop starts during the write and briefly polls for the event.
     /// </summary>
-    public void Anticipate()
+    public void ExpectEvent()
     {
         lock (_lock)
         {
-            var isAwake = _drains > 0 || _parts.Tasks.Elapsed(_sleepsSince) < AsleepAfter;
+            var isAwake = _drains > 0 || _parts.Tasks.Elapsed(_idleSince) < IdleThreshold;
             if (isAwake || IsHeld || !_window.IsOpen)
             {
                 return;
             }
 
             BeginDrain();
-            _isLookingOut = true;
+            _isPolling = true;
         }
 
         StartDrain();
@@ -135,7 +135,7 @@ internal sealed class FunctionLane : IDisposable
             WaitUntilDue(pending, pending.Position.DueMs);
         }
 
-        Go(wake, read);
+        StartWork(wake, read);
     }
 
     /// <summary>
@@ -144,13 +144,13 @@ internal sealed class FunctionLane : IDisposable
     public bool HasTaken(EventPosition position) => _delays.HasTaken(position);
 
     /// <summary>Adds delayed messages that have become ready.</summary>
-    public void Arrived(List<PendingEvent> due)
+    public void EnqueueDelayed(List<PendingEvent> due)
     {
         lock (_lock)
         {
             foreach (var pending in due)
             {
-                _queue.Arrived(pending);
+                _queue.EnqueueDelayed(pending);
             }
         }
 
@@ -158,17 +158,17 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>Queues an event whose retry is due.</summary>
-    public void Due(PendingEvent pending)
+    public void EnqueueDue(PendingEvent pending)
     {
         lock (_lock)
         {
-            if (!_postponed.Knows(pending))
+            if (!_postponed.IsCurrent(pending))
             {
                 // The event was dropped or rescheduled while it waited.
                 return;
             }
 
-            _queue.Due(pending);
+            _queue.EnqueueDue(pending);
         }
 
         Wake();
@@ -224,16 +224,16 @@ internal sealed class FunctionLane : IDisposable
         out List<PendingEvent>? window
     )
     {
-        if (Volatile.Read(ref _isLookingOut))
+        if (Volatile.Read(ref _isPolling))
         {
-            LookOut();
+            PollForEvent();
         }
 
         bool read;
         bool taken;
         lock (_lock)
         {
-            _isLookingOut = false;
+            _isPolling = false;
             (pending, window) = (null, null);
             var onlyHeld = _postponed.IsFull;
             taken = !IsHeld && _window.IsOpen && _queue.TryTake(onlyHeld, out pending);
@@ -246,11 +246,11 @@ internal sealed class FunctionLane : IDisposable
             if (!taken)
             {
                 _drains--;
-                _sleepsSince = _parts.Tasks.Timestamp;
+                _idleSince = _parts.Tasks.Timestamp;
             }
         }
 
-        Go(wake: false, read);
+        StartWork(wake: false, read);
         if (!taken)
         {
             _parts.Activity?.Exit();
@@ -280,11 +280,11 @@ internal sealed class FunctionLane : IDisposable
         bool isCursorDue;
         lock (_lock)
         {
-            isCursorDue = _queue.Gone(former);
+            isCursorDue = _queue.Untrack(former);
             _postponed.Add(pending);
         }
 
-        _delays.Gone(former);
+        _delays.Untrack(former);
         WaitUntilDue(pending, dueMs);
         AddCursor(isCursorDue);
     }
@@ -316,7 +316,7 @@ internal sealed class FunctionLane : IDisposable
             read = _reader.TryBegin();
         }
 
-        Go(wake, read);
+        StartWork(wake, read);
     }
 
     /// <summary>Releases a finished batch's ordering keys, so that later events can run.</summary>
@@ -331,7 +331,7 @@ internal sealed class FunctionLane : IDisposable
             read = _reader.TryBegin();
         }
 
-        Go(wake, read);
+        StartWork(wake, read);
     }
 
     /// <summary>
@@ -361,7 +361,7 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>Stops tracking events that have ended and whose records are deleted.</summary>
-    public void Gone(IReadOnlyList<PendingEvent> events)
+    public void Untrack(IReadOnlyList<PendingEvent> events)
     {
         bool wake;
         bool read;
@@ -372,7 +372,7 @@ internal sealed class FunctionLane : IDisposable
             for (var index = 0; index < events.Count; index++)
             {
                 _postponed.Remove(events[index]);
-                isCursorDue |= _queue.Gone(events[index]);
+                isCursorDue |= _queue.Untrack(events[index]);
             }
 
             wake = wasFull && NeedsDrain(returning: 0);
@@ -381,10 +381,10 @@ internal sealed class FunctionLane : IDisposable
 
         for (var index = 0; index < events.Count; index++)
         {
-            _delays.Gone(events[index]);
+            _delays.Untrack(events[index]);
         }
 
-        Go(wake, read);
+        StartWork(wake, read);
         AddCursor(isCursorDue);
     }
 
@@ -435,7 +435,7 @@ internal sealed class FunctionLane : IDisposable
     /// <param name="returning">Number of loops that are about to take their next event.</param>
     private bool NeedsDrain(int returning)
     {
-        var open = _queue.ReadyCount - returning - (_isLookingOut ? 1 : 0);
+        var open = _queue.ReadyCount - returning - (_isPolling ? 1 : 0);
         if (IsHeld || _drains >= DrainsMax || (_drains > 0 ? open <= 0 : open < 0))
         {
             return false;
@@ -456,11 +456,11 @@ internal sealed class FunctionLane : IDisposable
         _parts.Activity?.Enter();
     }
 
-    private void LookOut()
+    private void PollForEvent()
     {
         var before = Volatile.Read(ref _arrivals);
         var wait = default(SpinWait);
-        for (var i = 0; i < LookOutsMax && !HasArrived(before); i++)
+        for (var i = 0; i < PollsMax && !HasArrived(before); i++)
         {
             // Yields the core to other threads but does not sleep.
             wait.SpinOnce(sleep1Threshold: -1);
@@ -469,10 +469,10 @@ internal sealed class FunctionLane : IDisposable
 
     private bool HasArrived(int before) =>
         Volatile.Read(ref _arrivals) != before
-        || !Volatile.Read(ref _isLookingOut)
+        || !Volatile.Read(ref _isPolling)
         || _queue.ReadyCount > 0;
 
-    private void Go(bool wake, bool read)
+    private void StartWork(bool wake, bool read)
     {
         if (wake)
         {

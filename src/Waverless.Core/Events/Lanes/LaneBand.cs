@@ -27,7 +27,7 @@ internal sealed class LaneBand(byte priority)
     /// <summary>Positions of the events in memory whose records are not deleted yet.</summary>
     public OutstandingPositions Outstanding { get; } = new();
 
-    public bool Knows(in EventPosition position) =>
+    public bool WasLoaded(in EventPosition position) =>
         (position.Revision, position.Ordinal).CompareTo((Last.Revision, Last.Ordinal)) <= 0;
 
     /// <summary>Records that an event is stored only on disk and not in memory.</summary>

@@ -10,17 +10,17 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     : IDisposable
 {
     private const int PageMax = 256;
-    private static readonly TimeSpan ReadPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
 
     // Sizes of the messages that were passed to the lane and whose records are not deleted yet.
-    private readonly Dictionary<(ulong Revision, int Ordinal), int> _handed = [];
+    private readonly Dictionary<(ulong Revision, int Ordinal), int> _delivered = [];
 
     // Messages that were committed, and were already due, while a page of messages was being read
     // from disk. That page may not contain them.
     private readonly List<PendingEvent> _arrived = [];
-    private readonly int _handedMax = parts.Bounds.LaneDelayedMax;
+    private readonly int _deliveredMax = parts.Bounds.LaneDelayedMax;
     private readonly int _bytesMax = parts.Bounds.LaneBytesMax;
     private long _bytes;
 
@@ -42,7 +42,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         {
             lock (_lock)
             {
-                return _handed.Count;
+                return _delivered.Count;
             }
         }
     }
@@ -55,7 +55,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         lock (_lock)
         {
-            return _handed.ContainsKey((position.Revision, position.Ordinal));
+            return _delivered.ContainsKey((position.Revision, position.Ordinal));
         }
     }
 
@@ -84,9 +84,9 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
                 return;
             }
 
-            if (IsBehind(pending.Position))
+            if (IsAfterFloor(pending.Position))
             {
-                WaitUntil(pending.Position.DueMs);
+                ScheduleRead(pending.Position.DueMs);
                 return;
             }
 
@@ -95,17 +95,17 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
                 // The clock was set back. Read all messages again and skip those that are already
                 // in the lane.
                 _floor = default;
-                WaitUntil(pending.Position.DueMs);
+                ScheduleRead(pending.Position.DueMs);
                 return;
             }
 
-            if (!TryHand(pending))
+            if (!TryTrack(pending))
             {
                 return;
             }
         }
 
-        HandOver([pending]);
+        Deliver([pending]);
     }
 
     /// <summary>Schedules an immediate read of the delayed messages that are already on disk.</summary>
@@ -113,22 +113,22 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         lock (_lock)
         {
-            WaitUntil(0);
+            ScheduleRead(0);
         }
     }
 
     /// <summary>Removes a message whose record was deleted or rescheduled for a retry.</summary>
-    public void Gone(PendingEvent pending)
+    public void Untrack(PendingEvent pending)
     {
         lock (_lock)
         {
-            if (!_handed.Remove(Key(pending), out var bytes))
+            if (!_delivered.Remove(Key(pending), out var bytes))
             {
                 return;
             }
 
             _bytes -= bytes;
-            if (_isFull && _handed.Count <= _handedMax / 2 && _bytes <= _bytesMax / 2)
+            if (_isFull && _delivered.Count <= _deliveredMax / 2 && _bytes <= _bytesMax / 2)
             {
                 _isFull = false;
                 Arm();
@@ -145,7 +145,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         }
     }
 
-    private bool IsOver => parts.Tasks.IsStopping || inbox.Ownership.IsOver;
+    private bool IsStopped => parts.Tasks.IsStopping || inbox.Ownership.HasEnded;
 
     private static (ulong Revision, int Ordinal) Key(PendingEvent pending) =>
         (pending.Position.Revision, pending.Position.Ordinal);
@@ -157,13 +157,14 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     /// Returns whether a message's position comes after <c>_floor</c>, the position up to which
     /// delayed messages have already been read from disk.
     /// </summary>
-    private bool IsBehind(EventPosition position) => Order(position).CompareTo(Order(_floor)) > 0;
+    private bool IsAfterFloor(EventPosition position) =>
+        Order(position).CompareTo(Order(_floor)) > 0;
 
     /// <summary>
     /// Schedules the next read of delayed messages for the given time, unless an earlier read is
     /// already scheduled.
     /// </summary>
-    private void WaitUntil(long dueMs)
+    private void ScheduleRead(long dueMs)
     {
         if (_disposed || dueMs >= _nextMs)
         {
@@ -193,7 +194,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     {
         lock (_lock)
         {
-            if (_isReading || _isFull || IsOver)
+            if (_isReading || _isFull || IsStopped)
             {
                 return;
             }
@@ -215,7 +216,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     private async Task ReadAsync()
     {
         var more = true;
-        while (more && !IsOver)
+        while (more && !IsStopped)
         {
             try
             {
@@ -224,7 +225,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
                     lane.Function,
                     EventState.Delayed,
                     _floor,
-                    Room(),
+                    GetReadLimit(),
                     CancellationToken.None
                 );
                 var due = new List<PendingEvent>(page.Events.Count);
@@ -233,30 +234,30 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
                     more = Take(page, due);
                 }
 
-                HandOver(due);
+                Deliver(due);
             }
             catch (StorageException failure)
             {
                 parts.Records.ReadFailed(inbox.Id, failure);
-                await parts.Tasks.DelayAsync(ReadPause);
+                await parts.Tasks.DelayAsync(ReadRetryDelay);
             }
         }
     }
 
-    private LaneReadLimit Room()
+    private LaneReadLimit GetReadLimit()
     {
         lock (_lock)
         {
             return new LaneReadLimit(
-                Math.Clamp(_handedMax - _handed.Count, 1, PageMax),
+                Math.Clamp(_deliveredMax - _delivered.Count, 1, PageMax),
                 (int)Math.Clamp(_bytesMax - _bytes, 1, Math.Max(1, _bytesMax / 4))
             );
         }
     }
 
-    private bool TryHand(PendingEvent pending)
+    private bool TryTrack(PendingEvent pending)
     {
-        if (!_handed.TryAdd(Key(pending), pending.Bytes))
+        if (!_delivered.TryAdd(Key(pending), pending.Bytes))
         {
             return false;
         }
@@ -276,12 +277,12 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
             if (pending.Position.DueMs > _cutoffMs)
             {
                 reachedRest = true;
-                WaitUntil(pending.Position.DueMs);
+                ScheduleRead(pending.Position.DueMs);
                 break;
             }
 
             _floor = pending.Position;
-            if (TryHand(pending))
+            if (TryTrack(pending))
             {
                 due.Add(pending);
             }
@@ -295,7 +296,7 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
             _floor = reachedRest ? _floor : page.Last;
         }
 
-        _isFull = _handed.Count >= _handedMax || _bytes >= _bytesMax;
+        _isFull = _delivered.Count >= _deliveredMax || _bytes >= _bytesMax;
         if (!reachedRest && !_isFull)
         {
             return true;
@@ -310,11 +311,11 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         _isReading = false;
         foreach (var pending in _arrived)
         {
-            if (IsBehind(pending.Position))
+            if (IsAfterFloor(pending.Position))
             {
-                WaitUntil(pending.Position.DueMs);
+                ScheduleRead(pending.Position.DueMs);
             }
-            else if (TryHand(pending))
+            else if (TryTrack(pending))
             {
                 due.Add(pending);
             }
@@ -323,19 +324,19 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         _arrived.Clear();
         if (isMore)
         {
-            WaitUntil(0);
+            ScheduleRead(0);
         }
 
         Arm();
     }
 
-    private void HandOver(List<PendingEvent> due)
+    private void Deliver(List<PendingEvent> due)
     {
         if (due.Count > 0)
         {
             // Delayed messages count toward the node's backlog only once they are due.
-            inbox.Count(due.Count);
-            lane.Arrived(due);
+            inbox.AdjustBacklog(due.Count);
+            lane.EnqueueDelayed(due);
         }
     }
 }

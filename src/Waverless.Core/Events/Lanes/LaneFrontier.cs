@@ -41,7 +41,7 @@ internal sealed class LaneFrontier
     public bool TryAdvance(in EventPosition position, bool hasRoom)
     {
         var band = BandOf(position.Priority);
-        if (band.Knows(position))
+        if (band.WasLoaded(position))
         {
             return false;
         }
@@ -79,7 +79,7 @@ internal sealed class LaneFrontier
         var isUnknown = position.Priority >= _unknownFrom;
         var band = BandOf(position.Priority);
         band.IsSpilled |= isUnknown;
-        if (band.Knows(position))
+        if (band.WasLoaded(position))
         {
             return false;
         }

@@ -10,9 +10,9 @@ internal sealed partial class LaneQueue
         var position = pending.Position;
         if (pending.IsOrdered && _held.ContainsKey(pending.OrderingKey))
         {
-            if (MustPass(pending.OrderingKey))
+            if (MustSpill(pending.OrderingKey))
             {
-                _passed.Add(pending.OrderingKey, position);
+                _spilled.Add(pending.OrderingKey, position);
                 return;
             }
 
@@ -27,30 +27,30 @@ internal sealed partial class LaneQueue
     }
 
     private bool IsFirstOfKey(in KvKey key) =>
-        !_passed.Contains(key) && (_held[key]?.Count ?? 0) == 0;
+        !_spilled.Contains(key) && (_held[key]?.Count ?? 0) == 0;
 
     /// <summary>
     /// Returns whether further events that wait for the given ordering key must stay on disk instead
     /// of being queued in memory.
     /// </summary>
-    private bool MustPass(in KvKey key) =>
-        _passed.Contains(key)
+    private bool MustSpill(in KvKey key) =>
+        _spilled.Contains(key)
         || _blocked >= _blockedMax
         || _blockedBytes >= _blockedBytesMax
         || _held[key]?.Count >= _blockedOfKeyMax;
 
-    private void BlockOrPass(PendingEvent pending)
+    private void BlockOrSpill(PendingEvent pending)
     {
         // Events that are left on disk are loaded later by a scan, which reads only the state Ready.
         // Events in other states must therefore stay in memory.
-        if (pending.State != EventState.Ready || !MustPass(pending.OrderingKey))
+        if (pending.State != EventState.Ready || !MustSpill(pending.OrderingKey))
         {
             Block(pending);
             return;
         }
 
         _frontier.BandOf(pending.Position.Priority).Outstanding.Remove(pending.Position);
-        _passed.Add(pending.OrderingKey, pending.Position);
+        _spilled.Add(pending.OrderingKey, pending.Position);
     }
 
     private void Block(PendingEvent pending)
@@ -83,7 +83,7 @@ internal sealed partial class LaneQueue
     /// <summary>
     /// Passes a held ordering key to the next event, or releases the key if no event waits for it.
     /// </summary>
-    private void PassOn(in KvKey key)
+    private void TransferKey(in KvKey key)
     {
         if (_held[key] is { } waiting && waiting.TryDequeue(out var next, out _))
         {
@@ -91,9 +91,9 @@ internal sealed partial class LaneQueue
             next.HoldsKey = true;
             MakeNext(next);
         }
-        else if (_passed.Contains(key))
+        else if (_spilled.Contains(key))
         {
-            _passed.Want(key);
+            _spilled.RequestLoad(key);
         }
         else
         {
@@ -101,7 +101,7 @@ internal sealed partial class LaneQueue
         }
     }
 
-    private void TakeBehind(List<PendingEvent> window, PendingEvent first, int eventsMax)
+    private void TakeSameKey(List<PendingEvent> window, PendingEvent first, int eventsMax)
     {
         if (!first.IsOrdered || _held[first.OrderingKey] is not { } waiting)
         {
@@ -116,14 +116,14 @@ internal sealed partial class LaneQueue
         {
             waiting.Dequeue();
             Unblocked(next);
-            TakeBehind(window, next);
+            TakeSameKey(window, next);
         }
     }
 
-    private static void TakeBehind(List<PendingEvent> window, PendingEvent next)
+    private static void TakeSameKey(List<PendingEvent> window, PendingEvent next)
     {
         next.HoldsKey = true;
-        next.IsBehind = true;
+        next.FollowsSameKey = true;
         window.Add(next);
     }
 }

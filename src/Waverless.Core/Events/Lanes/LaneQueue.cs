@@ -15,7 +15,7 @@ namespace Waverless.Events;
 internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
 {
     private readonly LaneFrontier _frontier = new();
-    private readonly SpilledKeys _passed = new();
+    private readonly SpilledKeys _spilled = new();
     private readonly PriorityQueue<PendingEvent, (byte, ulong, int)> _ready = new();
 
     // Events that already hold their ordering key. They run first.
@@ -33,7 +33,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     private int _endedSinceCursor;
 
     /// <summary>Number of ended events after which <see cref="AddCursors"/> must be called.</summary>
-    public const int CursorEvery = 1_024;
+    public const int EventsPerCursor = 1_024;
 
     /// <summary>Number of events in memory that are waiting to run.</summary>
     public int Count => _ready.Count + _next.Count + _blocked;
@@ -66,18 +66,18 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public int NextCount => _next.Count;
 
     /// <summary>Number of ordering keys with events that were left on disk to save memory.</summary>
-    public int PassedCount => _passed.Count;
+    public int SpilledKeyCount => _spilled.Count;
 
     /// <summary>Whether events wait on disk and this queue has room for them.</summary>
-    public bool WantsRead =>
-        _passed.HasWanted
+    public bool NeedsRead =>
+        _spilled.HasPendingLoads
         || (_frontier.IsSpilled && ReadyCount <= memoryMax / 4 && _readyBytes <= bytesMax / 4);
 
     /// <summary>
     /// Whether the next read from disk is for the events of one ordering key that were left on disk
     /// to save memory.
     /// </summary>
-    public bool WantsPassed => _passed.HasWanted;
+    public bool NeedsKeyRead => _spilled.HasPendingLoads;
 
     /// <summary>Maximum number of events and bytes in one read from disk.</summary>
     public LaneReadLimit ReadMax { get; } =
@@ -135,15 +135,16 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>
     /// Starts to read the events of one ordering key that were left on disk to save memory.
     /// </summary>
-    public SkippedKeyRead BeginPassedRead() => _passed.BeginRead(_frontier);
+    public SpilledKeyRead BeginKeyRead() => _spilled.BeginRead(_frontier);
 
     /// <summary>
-    /// Ends a read that <see cref="BeginPassedRead"/> started. Queues the ordering key's events from
+    /// Ends a read that <see cref="BeginKeyRead"/> started. Queues the ordering key's events from
     /// <paramref name="page"/> as long as this queue has room for them.
     /// </summary>
-    public void EndPassedRead(in SkippedKeyRead read, in EventPage page)
+    public void EndKeyRead(in SpilledKeyRead read, in EventPage page)
     {
-        EventPosition? rest = page.IsLast || !read.Covers(page.Last) ? null : Behind(page.Last);
+        EventPosition? rest =
+            page.IsLast || !read.Covers(page.Last) ? null : NextPosition(page.Last);
         var room = _blocked < _blockedMax ? _blockedOfKeyMax : 1;
         foreach (var pending in page.Events)
         {
@@ -167,17 +168,17 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             Block(pending);
         }
 
-        _passed.EndRead(rest);
-        PassOn(read.Key);
+        _spilled.EndRead(rest);
+        TransferKey(read.Key);
     }
 
     /// <summary>
-    /// Ends a read from <see cref="BeginPassedRead"/> that has failed, so that the read is repeated.
+    /// Ends a read from <see cref="BeginKeyRead"/> that has failed, so that the read is repeated.
     /// </summary>
-    public void AbandonPassedRead(in SkippedKeyRead read)
+    public void AbandonKeyRead(in SpilledKeyRead read)
     {
-        _passed.EndRead(read.Start);
-        PassOn(read.Key);
+        _spilled.EndRead(read.Start);
+        TransferKey(read.Key);
     }
 
     /// <summary>
@@ -190,7 +191,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>
     /// Queues an event that is due. The event runs as soon as its ordering key is free.
     /// </summary>
-    public void Due(PendingEvent pending)
+    public void EnqueueDue(PendingEvent pending)
     {
         if (!pending.HoldsKey)
         {
@@ -208,7 +209,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>Adds a delayed message that has become ready, ordered by its priority.</summary>
-    public void Arrived(PendingEvent pending)
+    public void EnqueueDelayed(PendingEvent pending)
     {
         if (pending.IsOrdered && _held.ContainsKey(pending.OrderingKey))
         {
@@ -233,7 +234,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             // A parked event keeps its ordering key and does not run.
             if (!pending.IsParked)
             {
-                pending.IsBehind = false;
+                pending.FollowsSameKey = false;
                 return true;
             }
         }
@@ -243,11 +244,11 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             _readyBytes -= pending.Bytes;
             if (!pending.IsOrdered || _held.TryAdd(pending.OrderingKey, null))
             {
-                (pending.HoldsKey, pending.IsBehind) = (true, false);
+                (pending.HoldsKey, pending.FollowsSameKey) = (true, false);
                 return true;
             }
 
-            BlockOrPass(pending);
+            BlockOrSpill(pending);
         }
 
         pending = null;
@@ -264,7 +265,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         // Ordering keys of the events in this batch, used to check whether the batch itself holds a
         // key. Created on first use.
         HashSet<KvKey>? keys = null;
-        TakeBehind(window, window[0], eventsMax);
+        TakeSameKey(window, window[0], eventsMax);
         while (window.Count < eventsMax)
         {
             var isHeld = _next.TryPeek(out var next);
@@ -289,9 +290,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             if (isHeld)
             {
                 window.Add(_next.Dequeue());
-                next!.IsBehind = false;
+                next!.FollowsSameKey = false;
                 keys?.Add(next.OrderingKey);
-                TakeBehind(window, next, eventsMax);
+                TakeSameKey(window, next, eventsMax);
                 continue;
             }
 
@@ -299,7 +300,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             if (!next!.IsOrdered || _held.TryAdd(next.OrderingKey, null))
             {
                 // No event held the ordering key, so no other events are waiting for it.
-                (next.HoldsKey, next.IsBehind) = (true, false);
+                (next.HoldsKey, next.FollowsSameKey) = (true, false);
                 window.Add(next);
                 keys?.Add(next.OrderingKey);
                 continue;
@@ -308,11 +309,11 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             keys ??= [.. window.Select(item => item.OrderingKey)];
             if (keys.Contains(next.OrderingKey) && IsFirstOfKey(next.OrderingKey))
             {
-                TakeBehind(window, next);
+                TakeSameKey(window, next);
             }
             else
             {
-                BlockOrPass(next);
+                BlockOrSpill(next);
             }
         }
     }
@@ -323,7 +324,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public void ReturnBlocked(PendingEvent pending)
     {
         pending.HoldsKey = false;
-        pending.IsBehind = false;
+        pending.FollowsSameKey = false;
         Block(pending);
     }
 
@@ -338,7 +339,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         pending.HoldsKey = false;
         if (pending.IsOrdered && _held.ContainsKey(pending.OrderingKey))
         {
-            PassOn(pending.OrderingKey);
+            TransferKey(pending.OrderingKey);
         }
     }
 
@@ -350,9 +351,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];
-            if (pending.IsBehind)
+            if (pending.FollowsSameKey)
             {
-                (pending.IsBehind, pending.HoldsKey) = (false, false);
+                (pending.FollowsSameKey, pending.HoldsKey) = (false, false);
             }
             else
             {
@@ -364,7 +365,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>
     /// Stops tracking a deleted event. Returns whether <see cref="AddCursors"/> must be called.
     /// </summary>
-    public bool Gone(PendingEvent pending)
+    public bool Untrack(PendingEvent pending)
     {
         if (
             pending.State != EventState.Ready
@@ -375,7 +376,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         }
 
         band.Outstanding.Remove(pending.Position);
-        if (++_endedSinceCursor < CursorEvery)
+        if (++_endedSinceCursor < EventsPerCursor)
         {
             return false;
         }
@@ -403,9 +404,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
                     Revision = known.Revision,
                     Ordinal = known.Ordinal,
                 }
-                : Behind(band.Last);
+                : NextPosition(band.Last);
             if (
-                _passed.TryFindLowest(band.Priority, out var passed)
+                _spilled.TryFindLowest(band.Priority, out var passed)
                 && (passed.Value.Revision, passed.Value.Ordinal).CompareTo(
                     (lowest.Revision, lowest.Ordinal)
                 ) < 0
@@ -418,7 +419,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         }
     }
 
-    private static EventPosition Behind(in EventPosition position) =>
+    private static EventPosition NextPosition(in EventPosition position) =>
         position with
         {
             Ordinal = position.Ordinal + 1,

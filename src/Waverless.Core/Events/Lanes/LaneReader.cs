@@ -26,15 +26,15 @@ internal sealed class LaneReader(
     Lock laneLock
 )
 {
-    private static readonly TimeSpan ReadPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
 
     private bool _reading;
     private EventPosition _dueRead;
-    private bool _dueLeft;
+    private bool _hasUnreadDue;
 
-    private bool IsOver => parts.Tasks.IsStopping || inbox.Ownership.IsOver;
+    private bool IsStopped => parts.Tasks.IsStopping || inbox.Ownership.HasEnded;
 
-    private bool Wants => _dueLeft ? postponed.HasRoomToRead : queue.WantsRead;
+    private bool NeedsRead => _hasUnreadDue ? postponed.HasRoomToRead : queue.NeedsRead;
 
     /// <summary>
     /// Ensures that new events are queued after the events that are already on disk.
@@ -42,7 +42,7 @@ internal sealed class LaneReader(
     public void BeginRecovery()
     {
         queue.BeginSpilled();
-        _reading = _dueLeft = true;
+        _reading = _hasUnreadDue = true;
     }
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class LaneReader(
     /// </summary>
     public bool TryBegin()
     {
-        if (_reading || IsOver || !Wants)
+        if (_reading || IsStopped || !NeedsRead)
         {
             return false;
         }
@@ -59,18 +59,18 @@ internal sealed class LaneReader(
         return _reading = true;
     }
 
-    public void Start() => parts.Tasks.Start(ReadOnAsync);
+    public void Start() => parts.Tasks.Start(ReadWithRetryAsync);
 
     /// <summary>Reads events from disk until memory is full or all events have been read.</summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async Task ReadAsync(CancellationToken ct)
     {
         var more = true;
-        while (more && !IsOver)
+        while (more && !IsStopped)
         {
             more =
-                _dueLeft ? await ReadDueAsync(ct)
-                : WantsPassed() ? await ReadPassedAsync(ct)
+                _hasUnreadDue ? await ReadDueAsync(ct)
+                : NeedsKeyRead() ? await ReadKeyAsync(ct)
                 : await ReadReadyAsync(ct);
             if (more)
             {
@@ -82,9 +82,9 @@ internal sealed class LaneReader(
     /// <summary>
     /// Reads events from disk. Repeats the read after a failure, so that no event is lost.
     /// </summary>
-    private async Task ReadOnAsync()
+    private async Task ReadWithRetryAsync()
     {
-        while (!IsOver)
+        while (!IsStopped)
         {
             try
             {
@@ -94,16 +94,16 @@ internal sealed class LaneReader(
             catch (StorageException failure)
             {
                 parts.Records.ReadFailed(inbox.Id, failure);
-                await parts.Tasks.DelayAsync(ReadPause);
+                await parts.Tasks.DelayAsync(ReadRetryDelay);
             }
         }
     }
 
-    private bool WantsPassed()
+    private bool NeedsKeyRead()
     {
         lock (laneLock)
         {
-            return queue.WantsPassed;
+            return queue.NeedsKeyRead;
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class LaneReader(
         EventPosition after;
         lock (laneLock)
         {
-            if (!queue.WantsRead)
+            if (!queue.NeedsRead)
             {
                 return _reading = false;
             }
@@ -120,36 +120,36 @@ internal sealed class LaneReader(
             after = queue.BeginRead();
         }
 
-        var page = await PageAsync(EventState.Ready, after, queue.ReadMax, ct);
+        var page = await ReadPageAsync(EventState.Ready, after, queue.ReadMax, ct);
         bool more;
         lock (laneLock)
         {
             queue.EndRead(page, inbox.Recovered);
-            _reading = more = Wants;
+            _reading = more = NeedsRead;
         }
 
         lane.Wake();
         return more;
     }
 
-    private async ValueTask<bool> ReadPassedAsync(CancellationToken ct)
+    private async ValueTask<bool> ReadKeyAsync(CancellationToken ct)
     {
-        SkippedKeyRead read;
+        SpilledKeyRead read;
         lock (laneLock)
         {
-            read = queue.BeginPassedRead();
+            read = queue.BeginKeyRead();
         }
 
         EventPage page;
         try
         {
-            page = await PageAsync(EventState.Ready, read.After, queue.ReadMax, ct);
+            page = await ReadPageAsync(EventState.Ready, read.After, queue.ReadMax, ct);
         }
         catch (StorageException)
         {
             lock (laneLock)
             {
-                queue.AbandonPassedRead(read);
+                queue.AbandonKeyRead(read);
             }
 
             throw;
@@ -158,8 +158,8 @@ internal sealed class LaneReader(
         bool more;
         lock (laneLock)
         {
-            queue.EndPassedRead(read, page);
-            _reading = more = Wants;
+            queue.EndKeyRead(read, page);
+            _reading = more = NeedsRead;
         }
 
         lane.Wake();
@@ -173,7 +173,7 @@ internal sealed class LaneReader(
             postponed.BeginRead();
         }
 
-        var page = await PageAsync(EventState.Due, _dueRead, postponed.ReadMax, ct);
+        var page = await ReadPageAsync(EventState.Due, _dueRead, postponed.ReadMax, ct);
         var waiting = new List<PendingEvent>(page.Events.Count);
         bool more;
         lock (laneLock)
@@ -195,8 +195,8 @@ internal sealed class LaneReader(
 
             postponed.EndRead();
             _dueRead = page.Last;
-            _dueLeft = !page.IsLast;
-            _reading = more = Wants;
+            _hasUnreadDue = !page.IsLast;
+            _reading = more = NeedsRead;
         }
 
         foreach (var pending in waiting)
@@ -207,7 +207,7 @@ internal sealed class LaneReader(
         return more;
     }
 
-    private Task<EventPage> PageAsync(
+    private Task<EventPage> ReadPageAsync(
         EventState state,
         EventPosition after,
         LaneReadLimit room,

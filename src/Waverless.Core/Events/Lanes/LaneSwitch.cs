@@ -21,7 +21,7 @@ internal sealed class LaneSwitch(BackgroundTasks tasks)
 {
     private volatile ILaneDispatcher? _dispatcher;
     private volatile bool _isPaused;
-    private volatile bool _isOver;
+    private volatile bool _hasEnded;
 
     /// <summary>Whether triggers are paused.</summary>
     public bool IsPaused
@@ -31,13 +31,13 @@ internal sealed class LaneSwitch(BackgroundTasks tasks)
     }
 
     /// <summary>Whether events are currently prevented from starting.</summary>
-    public bool IsHeld => tasks.IsStopping || _isOver || _isPaused || _dispatcher is null;
+    public bool IsHeld => tasks.IsStopping || _hasEnded || _isPaused || _dispatcher is null;
 
     /// <summary>Allows events to start.</summary>
     public void Begin(ILaneDispatcher dispatcher) => _dispatcher = dispatcher;
 
     /// <summary>Prevents further events from starting in this process.</summary>
-    public void End() => _isOver = true;
+    public void End() => _hasEnded = true;
 
     /// <summary>Starts a lane. Call this only if <see cref="IsHeld"/> was false.</summary>
     public void Start(FunctionLane lane) => _dispatcher!.Start(lane);

@@ -11,7 +11,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
 {
     private CatalogSnapshot? _snapshot;
     private FunctionBatch? _batch;
-    private bool _isOver;
+    private bool _hasElapsed;
     private bool _isWaiting;
     private ITimer? _timer;
 
@@ -30,7 +30,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
 
             // Do not wait for a full batch if a queued event already holds its ordering key
             // (NextCount). Waiting would block all later events with that key.
-            if (_isOver || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
+            if (_hasElapsed || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;
             }
@@ -68,7 +68,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
     /// <summary>
     /// Stops waiting for the batch to fill, so that the events collected so far can run.
     /// </summary>
-    public void Close() => (_isOver, _isWaiting) = (queue.ReadyCount > 0, false);
+    public void Close() => (_hasElapsed, _isWaiting) = (queue.ReadyCount > 0, false);
 
     /// <summary>
     /// Returns the batch of events that starts with the given event. Null if the event runs alone.
@@ -82,7 +82,7 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
 
         var window = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
         queue.FillWindow(window, batch.Events, onlyHeld);
-        _isOver = false;
+        _hasElapsed = false;
         return window;
     }
 }

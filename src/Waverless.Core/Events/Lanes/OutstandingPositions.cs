@@ -17,7 +17,7 @@ internal sealed class OutstandingPositions
     private Entry[] _entries = new Entry[InitialCount];
     private int _first;
     private int _count;
-    private int _gone;
+    private int _removed;
 
     /// <summary>The lowest tracked position. Null if there is none.</summary>
     public (ulong Revision, int Ordinal)? Lowest
@@ -57,21 +57,21 @@ internal sealed class OutstandingPositions
 
         if (_count > 0 && _entries[_first].Position == key)
         {
-            _entries[_first].IsGone = true;
-            _gone++;
+            _entries[_first].IsRemoved = true;
+            _removed++;
         }
-        else if (Find(key) is var index && index >= 0 && !_entries[index].IsGone)
+        else if (Find(key) is var index && index >= 0 && !_entries[index].IsRemoved)
         {
-            _entries[index].IsGone = true;
-            _gone++;
+            _entries[index].IsRemoved = true;
+            _removed++;
             return;
         }
 
-        while (_count > 0 && _entries[_first].IsGone)
+        while (_count > 0 && _entries[_first].IsRemoved)
         {
             _first++;
             _count--;
-            _gone--;
+            _removed--;
         }
     }
 
@@ -98,24 +98,24 @@ internal sealed class OutstandingPositions
     /// </summary>
     private void MakeRoom()
     {
-        var kept = _count - _gone;
+        var kept = _count - _removed;
         var target = kept > _entries.Length / 2 ? new Entry[_entries.Length * 2] : _entries;
         var to = 0;
         for (var from = _first; from < _first + _count; from++)
         {
-            if (!_entries[from].IsGone)
+            if (!_entries[from].IsRemoved)
             {
                 target[to++] = _entries[from];
             }
         }
 
-        (_entries, _first, _count, _gone) = (target, 0, to, 0);
+        (_entries, _first, _count, _removed) = (target, 0, to, 0);
     }
 
     private struct Entry(ulong revision, int ordinal)
     {
         public (ulong Revision, int Ordinal) Position { get; } = (revision, ordinal);
 
-        public bool IsGone { get; set; }
+        public bool IsRemoved { get; set; }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class PendingEvent
         Job = JobTag.Of(record);
         RunsAlone = record.Attempt > 0 || Job is not null;
         Id = record.Source ?? new EventId(home, position.Revision, position.Ordinal);
-        OrderingKey = new KvKey(record.Kind.IsOfKey() ? record.Key : record.OrderingKey);
+        OrderingKey = new KvKey(record.Kind.IsKeyChange() ? record.Key : record.OrderingKey);
     }
 
     /// <summary>Estimated size in memory in bytes.</summary>
@@ -63,7 +63,7 @@ internal sealed class PendingEvent
     /// Duplicates are possible after a remote run, a restart or a change of partition owner. If true,
     /// the completing commit succeeds only if the event's record still exists.
     /// </remarks>
-    public bool IsDoubtful { get; set; }
+    public bool MayHaveDuplicate { get; set; }
 
     /// <summary>Tag of the job that the event runs. Null if the event is not a job.</summary>
     public JobTag? Job { get; }
@@ -78,7 +78,7 @@ internal sealed class PendingEvent
     public bool HoldsKey { get; set; }
 
     /// <summary>Whether an earlier event in the same batch has the same ordering key.</summary>
-    public bool IsBehind { get; set; }
+    public bool FollowsSameKey { get; set; }
 
     /// <summary>Returns whether another event can run in the same batch as this event.</summary>
     /// <remarks>

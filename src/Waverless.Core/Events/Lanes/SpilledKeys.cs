@@ -12,13 +12,13 @@ internal sealed class SpilledKeys
 {
     // For each ordering key and priority, the position of the first event that was left on disk.
     private readonly Dictionary<KvKey, SortedList<byte, EventPosition>> _from = [];
-    private readonly Queue<KvKey> _wanted = new();
-    private SkippedKeyRead? _reading;
+    private readonly Queue<KvKey> _pendingLoads = new();
+    private SpilledKeyRead? _reading;
 
     public int Count => _from.Count;
 
     /// <summary>Whether any ordering key is waiting for its next events to be loaded from disk.</summary>
-    public bool HasWanted => _wanted.Count > 0;
+    public bool HasPendingLoads => _pendingLoads.Count > 0;
 
     public bool Contains(in KvKey key) => _from.ContainsKey(key);
 
@@ -37,19 +37,19 @@ internal sealed class SpilledKeys
     }
 
     /// <summary>Requests the next events of a key that has no more events in memory.</summary>
-    public void Want(in KvKey key) => _wanted.Enqueue(key);
+    public void RequestLoad(in KvKey key) => _pendingLoads.Enqueue(key);
 
     /// <summary>
-    /// Starts to load events from disk for the next key that was passed to <see cref="Want"/>. Each
+    /// Starts to load events from disk for the next key that was passed to <see cref="RequestLoad"/>. Each
     /// read returns events of one priority.
     /// </summary>
-    public SkippedKeyRead BeginRead(LaneFrontier frontier)
+    public SpilledKeyRead BeginRead(LaneFrontier frontier)
     {
-        var key = _wanted.Dequeue();
+        var key = _pendingLoads.Dequeue();
         var from = _from[key];
         var start = from.Values[0];
         from.RemoveAt(0);
-        var read = new SkippedKeyRead(key, start, frontier.BandOf(start.Priority).Last);
+        var read = new SpilledKeyRead(key, start, frontier.BandOf(start.Priority).Last);
         _reading = read;
         return read;
     }
@@ -106,7 +106,7 @@ internal sealed class SpilledKeys
 /// Highest position that the lane had loaded when this read started. The lane loads later events with
 /// its regular reads.
 /// </param>
-internal readonly record struct SkippedKeyRead(KvKey Key, EventPosition Start, EventPosition End)
+internal readonly record struct SpilledKeyRead(KvKey Key, EventPosition Start, EventPosition End)
 {
     /// <summary>
     /// Position just before <see cref="Start"/>, used as the exclusive lower bound.

@@ -18,7 +18,7 @@ internal sealed class CompletionBuffer(
     /// Number of buffered completions at which they are committed separately, without waiting for
     /// the partition's next commit.
     /// </summary>
-    public const int FlushAt = 64;
+    public const int FlushThreshold = 64;
 
     /// <summary>Maximum number of completions in one commit.</summary>
     private const int PerCommitMax = 512;
@@ -55,7 +55,7 @@ internal sealed class CompletionBuffer(
     {
         lock (_lock)
         {
-            Note(pending);
+            Track(pending);
             _waiting.Add((lane, pending));
         }
     }
@@ -66,7 +66,7 @@ internal sealed class CompletionBuffer(
         {
             for (var index = 0; index < events.Count; index++)
             {
-                Note(events[index]);
+                Track(events[index]);
                 _waiting.Add((lane, events[index]));
             }
         }
@@ -102,7 +102,7 @@ internal sealed class CompletionBuffer(
             }
         }
 
-        Failpoints.Pass(Failpoint.CompletionsTaken);
+        Failpoints.Hit(Failpoint.CompletionsTaken);
         commit.Ownership = ownership;
         foreach (var (lane, pending) in taken)
         {
@@ -116,10 +116,12 @@ internal sealed class CompletionBuffer(
             lane.AddCursors(commit);
         }
 
-        return taken.Count + cursors.Length == 0 ? null : new Taken(this, taken, cursors);
+        return taken.Count + cursors.Length == 0
+            ? null
+            : new TakenCompletions(this, taken, cursors);
     }
 
-    private sealed class Taken(
+    private sealed class TakenCompletions(
         CompletionBuffer buffer,
         List<(FunctionLane Lane, PendingEvent Pending)> events,
         FunctionLane[] cursors
@@ -129,20 +131,20 @@ internal sealed class CompletionBuffer(
         {
             if (committed)
             {
-                Failpoints.Pass(Failpoint.CompletionsWritten);
+                Failpoints.Hit(Failpoint.CompletionsWritten);
                 End();
                 return;
             }
 
             lock (buffer._lock)
             {
-                buffer._isAwaited |= events.Exists(item => buffer.Awaits(item.Pending));
+                buffer._isAwaited |= events.Exists(item => buffer.HasWaiter(item.Pending));
                 buffer._waiting.InsertRange(0, events);
                 buffer._cursors.UnionWith(cursors);
                 buffer._cursorCount = buffer._cursors.Count;
             }
 
-            buffer.Refused();
+            buffer.OnCommitFailed();
         }
 
         /// <summary>
@@ -171,17 +173,18 @@ internal sealed class CompletionBuffer(
         }
     }
 
-    private void Note(PendingEvent pending)
+    private void Track(PendingEvent pending)
     {
         if (_waiting.Count == 0)
         {
             _since = parts.Tasks.Timestamp;
         }
 
-        _isAwaited |= Awaits(pending);
+        _isAwaited |= HasWaiter(pending);
     }
 
-    private bool Awaits(PendingEvent pending) => parts.Cascades.IsAwaited(pending.Record.Cascade);
+    private bool HasWaiter(PendingEvent pending) =>
+        parts.Cascades.IsAwaited(pending.Record.Cascade);
 
-    private void Refused() => refused();
+    private void OnCommitFailed() => refused();
 }

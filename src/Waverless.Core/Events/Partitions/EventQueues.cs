@@ -47,7 +47,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         }
 
         var inbox = Inbox(p);
-        inbox.Live(revision.Number);
+        inbox.MarkLive(revision.Number);
         var ordinal = -1;
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
@@ -69,11 +69,11 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
         }
     }
 
-    public void Anticipate(PartitionId partition, ReadOnlySpan<byte> function)
+    public void WakeAhead(PartitionId partition, ReadOnlySpan<byte> function)
     {
         if (parts.IsLocal(partition))
         {
-            Inbox(partition).Lane(function).Anticipate();
+            Inbox(partition).Lane(function).ExpectEvent();
         }
     }
 
@@ -136,7 +136,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     public PartitionInbox? Find(PartitionId partition) => _inboxes.GetValueOrDefault(partition);
 
     /// <summary>Removes the data of a partition from memory.</summary>
-    public void Forget(PartitionId partition)
+    public void Remove(PartitionId partition)
     {
         if (_outboxes.TryRemove(partition, out var outbox))
         {
@@ -224,7 +224,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
 
         if (operation.State != EventState.Delayed && revision >= inbox.FirstLiveRevision)
         {
-            inbox.Count(1);
+            inbox.AdjustBacklog(1);
         }
 
         inbox.Lane(operation.Function).Committed(pending);

@@ -65,7 +65,7 @@ internal sealed class EventRecords(
             if (EventRecord.Decode(item.Record.Span) is { } record)
             {
                 var pending = new PendingEvent(partition, item.Position, state, record);
-                pending.IsDoubtful = mayHaveRun;
+                pending.MayHaveDuplicate = mayHaveRun;
                 read.Add(pending);
             }
             else

@@ -19,7 +19,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// </summary>
     private const int CommitBytesMax = 4 * 1024 * 1024;
 
-    private static readonly TimeSpan RefusedPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     // Events that the target partition has accepted, but whose records still exist in this partition.
     private readonly HashSet<EventPosition> _accepted = [];
@@ -30,11 +30,11 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
     // All records up to this position are deleted. Reads start after this position, so that they do
     // not scan the tombstones of these records.
-    private EventPosition _carried;
+    private EventPosition _sentThrough;
 
     private volatile bool _isStopped;
 
-    private bool IsOver => _isStopped || parts.Tasks.IsStopping;
+    private bool IsStopped => _isStopped || parts.Tasks.IsStopping;
 
     /// <summary>Stops sending events. Called when another node takes over the partition.</summary>
     public void Stop() => _isStopped = true;
@@ -44,31 +44,31 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     {
         if (Interlocked.Exchange(ref _state, 2) == 0)
         {
-            parts.Tasks.Start(CarryAsync);
+            parts.Tasks.Start(SendAsync);
         }
     }
 
-    private async Task CarryAsync()
+    private async Task SendAsync()
     {
         do
         {
             Interlocked.Exchange(ref _state, 1);
-            while (!IsOver && await CarryPageAsync())
+            while (!IsStopped && await SendPageAsync())
             {
                 await Task.Yield();
             }
-        } while (!IsOver && Interlocked.CompareExchange(ref _state, 0, 1) != 1);
+        } while (!IsStopped && Interlocked.CompareExchange(ref _state, 0, 1) != 1);
     }
 
     /// <summary>Sends one page of events. Returns whether there may be more.</summary>
-    private async ValueTask<bool> CarryPageAsync()
+    private async ValueTask<bool> SendPageAsync()
     {
         var limit = _pageMax;
         var query = new EventQuery(string.Empty, EventState.Outbox);
         var page = await parts.Engine.ReadEventsAsync(
             source,
             query,
-            _carried,
+            _sentThrough,
             limit,
             CancellationToken.None
         );
@@ -78,7 +78,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         {
             if (byTarget.Key is { } target)
             {
-                await OfferAsync(
+                await DeliverAsync(
                     target,
                     byTarget.Where(item => !_accepted.Contains(item.Position))
                 );
@@ -94,19 +94,19 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         var isSent = sent.OperationCount > 0 && await parts.Records.CommitAsync(source, sent);
         if (isSent)
         {
-            Failpoints.Pass(Failpoint.OutboxSent);
+            Failpoints.Hit(Failpoint.OutboxSent);
             _accepted.Clear();
         }
 
         if (page.Count > 0 && (!isSent || sent.OperationCount < page.Count))
         {
-            await parts.Tasks.DelayAsync(RefusedPause);
+            await parts.Tasks.DelayAsync(RetryDelay);
             return true;
         }
 
         if (page.Count > 0)
         {
-            _carried = page[^1].Position;
+            _sentThrough = page[^1].Position;
         }
 
         return !query.IsLast(page, limit);
@@ -115,7 +115,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// <summary>
     /// Sends events to their target in order, and records which events were accepted.
     /// </summary>
-    private async ValueTask OfferAsync(PartitionId target, IEnumerable<StoredEvent> events)
+    private async ValueTask DeliverAsync(PartitionId target, IEnumerable<StoredEvent> events)
     {
         var accept = new Commit();
         var offered = new List<EventPosition>();
@@ -125,7 +125,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             var isDelayed = false;
             if (EventRecord.Decode(item.Record.Span) is { } record)
             {
-                await AnnounceAsync(target, record, item.Target!.Value);
+                await WriteJobStatusAsync(target, record, item.Target!.Value);
                 isDelayed = Accept(accept, item.Position, record, item.Target.Value);
             }
 
@@ -133,7 +133,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             {
                 // Make the commit fail if the target partition would have too many delayed messages.
                 // The messages then stay in this outbox and keep their order.
-                accept.DeferredMax(parts.Deferred.For(isRoot: false), isReserve: true);
+                accept.LimitDeferred(parts.Deferred.For(isRoot: false), isReserve: true);
                 isBounded = true;
             }
 
@@ -163,7 +163,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 return false;
             }
 
-            Failpoints.Pass(Failpoint.OutboxAccepted);
+            Failpoints.Hit(Failpoint.OutboxAccepted);
             _accepted.UnionWith(offered);
             offered.Clear();
             accept.Clear();
@@ -176,7 +176,11 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// If an event runs a job, writes the job's status to the target partition before the event is
     /// sent there. Has no effect if the status already exists.
     /// </summary>
-    private async ValueTask AnnounceAsync(PartitionId home, EventRecord record, OutboxTarget target)
+    private async ValueTask WriteJobStatusAsync(
+        PartitionId home,
+        EventRecord record,
+        OutboxTarget target
+    )
     {
         if (JobTag.Of(record) is not { Caller: null } job)
         {

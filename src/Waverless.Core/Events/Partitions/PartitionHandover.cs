@@ -9,7 +9,7 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
 {
-    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan IdlePollInterval = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Loads all partitions that this node owns.</summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
@@ -27,7 +27,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
             lanes.AddRange(await BeginAsync(parts.Engine, partition, ct));
         }
 
-        Failpoints.Pass(Failpoint.Recovered);
+        Failpoints.Hit(Failpoint.Recovered);
         await RunAsync(lanes, ct);
         foreach (var partition in partitions)
         {
@@ -84,9 +84,9 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
 
         inbox.Hold();
         var since = parts.Tasks.Timestamp;
-        while (!inbox.IsQuiet && parts.Tasks.Elapsed(since) < longest)
+        while (!inbox.IsIdle && parts.Tasks.Elapsed(since) < longest)
         {
-            await parts.Tasks.DelayAsync(LookPause);
+            await parts.Tasks.DelayAsync(IdlePollInterval);
         }
 
         await inbox.FlushAllAsync();
@@ -97,7 +97,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     /// </summary>
     public void Drop(PartitionId partition)
     {
-        queues.Forget(partition);
+        queues.Remove(partition);
         queues.Keeper.Index.RemoveAll(partition);
         queues.Keeper.Suspended.RemoveAll(partition);
         parts.Parked.RemoveAll(partition);

@@ -9,7 +9,7 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class PartitionInbox : IDisposable
 {
-    private static readonly TimeSpan RefusedPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<string, FunctionLane> _lanes = new(
         StringComparer.Ordinal
@@ -43,10 +43,10 @@ internal sealed class PartitionInbox : IDisposable
     /// <summary>
     /// Whether events are prevented from starting, because another node takes over the partition.
     /// </summary>
-    public bool IsHeld => _isHeld || Ownership.IsOver;
+    public bool IsHeld => _isHeld || Ownership.HasEnded;
 
     /// <summary>Whether no event of the partition is running.</summary>
-    public bool IsQuiet => _lanes.Values.All(lane => lane.IsQuiet);
+    public bool IsIdle => _lanes.Values.All(lane => lane.IsIdle);
 
     /// <summary>
     /// First revision whose events are added to the backlog count at commit time. Older events, such
@@ -82,7 +82,7 @@ internal sealed class PartitionInbox : IDisposable
     /// Reports a commit that contains events. Only the first call has an effect: it sets
     /// <see cref="FirstLiveRevision"/>. Calls for the same partition never overlap.
     /// </summary>
-    public void Live(ulong revision)
+    public void MarkLive(ulong revision)
     {
         if (_firstLiveRevision == ulong.MaxValue)
         {
@@ -99,11 +99,11 @@ internal sealed class PartitionInbox : IDisposable
     public void Hold() => _isHeld = true;
 
     /// <summary>Changes the number of waiting and running events in the node's backlog.</summary>
-    public void Count(long change)
+    public void AdjustBacklog(long change)
     {
         lock (_countLock)
         {
-            if (!Ownership.IsOver)
+            if (!Ownership.HasEnded)
             {
                 _count += change;
                 _parts.Backlog.Add(Id.App, change);
@@ -128,7 +128,7 @@ internal sealed class PartitionInbox : IDisposable
             if (revision < _firstLiveRevision)
             {
                 _lastRecovered = Math.Max(_lastRecovered, revision);
-                Count(1);
+                AdjustBacklog(1);
             }
         }
     }
@@ -139,8 +139,8 @@ internal sealed class PartitionInbox : IDisposable
     /// </summary>
     public void Ended(FunctionLane lane, IReadOnlyList<PendingEvent> events)
     {
-        lane.Gone(events);
-        Count(-events.Count);
+        lane.Untrack(events);
+        AdjustBacklog(-events.Count);
         for (var index = 0; index < events.Count; index++)
         {
             var pending = events[index];
@@ -151,8 +151,8 @@ internal sealed class PartitionInbox : IDisposable
     /// <summary>Records that an event has failed permanently and will not run again.</summary>
     public void Failed(FunctionLane lane, PendingEvent pending)
     {
-        lane.Gone([pending]);
-        Count(-1);
+        lane.Untrack([pending]);
+        AdjustBacklog(-1);
         _parts.Cascades.Ended(pending.Record.Cascade, pending.Id, failed: true);
     }
 
@@ -208,7 +208,7 @@ internal sealed class PartitionInbox : IDisposable
     /// waits for the completions, they may be delayed briefly so that another commit can include
     /// them.
     /// </summary>
-    public void RanDry()
+    public void OnLaneEmpty()
     {
         if (Completions.IsAwaited)
         {
@@ -278,12 +278,12 @@ internal sealed class PartitionInbox : IDisposable
     {
         if (!_parts.Tasks.IsStopping && Interlocked.Exchange(ref _isArmed, 1) == 0)
         {
-            _timer ??= _parts.Tasks.CreateTimer(DelayOver);
+            _timer ??= _parts.Tasks.CreateTimer(OnFlushTimer);
             _timer.Change(delay, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private void DelayOver()
+    private void OnFlushTimer()
     {
         // Interlocked.Exchange is a full memory barrier. The check below therefore sees every
         // completion that was added while _isArmed was set.
@@ -312,12 +312,12 @@ internal sealed class PartitionInbox : IDisposable
     /// </summary>
     private void FlushLater()
     {
-        var isOver = _parts.Tasks.IsStopping || Ownership.IsOver;
+        var isOver = _parts.Tasks.IsStopping || Ownership.HasEnded;
         if (!isOver && Interlocked.Exchange(ref _willFlush, 1) == 0)
         {
             _parts.Tasks.Start(async () =>
             {
-                await _parts.Tasks.DelayAsync(RefusedPause);
+                await _parts.Tasks.DelayAsync(RetryDelay);
                 Interlocked.Exchange(ref _willFlush, 0);
                 await FlushAsync();
             });

@@ -6,30 +6,30 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class PartitionOwnership : IDisposable
 {
-    private readonly CancellationTokenSource _over;
-    private volatile bool _isOver;
+    private readonly CancellationTokenSource _cancellation;
+    private volatile bool _hasEnded;
 
     public PartitionOwnership(CancellationToken stopping)
     {
-        _over = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Ends = _over.Token;
+        _cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        Token = _cancellation.Token;
     }
 
     /// <summary>Whether this node's ownership of the partition has ended.</summary>
-    public bool IsOver => _isOver;
+    public bool HasEnded => _hasEnded;
 
     /// <summary>
     /// Token of the running events. Cancelled when <see cref="Cancel"/> is called or the node stops.
     /// </summary>
-    public CancellationToken Ends { get; }
+    public CancellationToken Token { get; }
 
     /// <summary>
     /// Ends the ownership, so that events that started during it can no longer commit.
     /// </summary>
-    public void End() => _isOver = true;
+    public void End() => _hasEnded = true;
 
     /// <summary>Cancels the running events.</summary>
-    public void Cancel() => _over.Cancel();
+    public void Cancel() => _cancellation.Cancel();
 
-    public void Dispose() => _over.Dispose();
+    public void Dispose() => _cancellation.Dispose();
 }

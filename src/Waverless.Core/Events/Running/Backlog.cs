@@ -50,16 +50,16 @@ internal sealed class Backlog(long softMax, long hardMax)
     /// <summary>
     /// Returns the rejection for a commit that creates events. Null if the commit is allowed.
     /// </summary>
-    public CommitResult? Refusal(string app, bool isRoot)
+    public CommitResult? GetRejection(string app, bool isRoot)
     {
         var count = Of(app);
         if (count >= hardMax)
         {
-            return KvRefusal.BacklogHard(app, count, hardMax);
+            return KvRejection.BacklogHard(app, count, hardMax);
         }
 
         var max = SoftMaxOf(app);
-        return isRoot && count >= max ? KvRefusal.Backlog(app, count, max) : null;
+        return isRoot && count >= max ? KvRejection.Backlog(app, count, max) : null;
     }
 
     private long SoftMaxOf(string app) =>

@@ -20,7 +20,7 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     /// </summary>
     public const int BytesMax = 256 * 1024;
 
-    private int _isOver;
+    private int _isConsumed;
 
     /// <summary>Whether the function has read the value.</summary>
     public bool WasRead { get; private set; }
@@ -32,7 +32,7 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     /// </summary>
     public KvRead? Take(KvKey asked, IBufferWriter<byte> into)
     {
-        if (Interlocked.Exchange(ref _isOver, 1) != 0 || !asked.Equals(key))
+        if (Interlocked.Exchange(ref _isConsumed, 1) != 0 || !asked.Equals(key))
         {
             return null;
         }
@@ -45,5 +45,5 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     /// <summary>
     /// Discards the value, so that all further reads go to the partition's owner.
     /// </summary>
-    public void Drop() => Volatile.Write(ref _isOver, 1);
+    public void Drop() => Volatile.Write(ref _isConsumed, 1);
 }

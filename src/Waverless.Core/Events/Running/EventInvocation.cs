@@ -24,7 +24,7 @@ internal static class EventInvocation
     )
     {
         var record = pending.Record;
-        var isOfKey = record.Kind.IsOfKey();
+        var isOfKey = record.Kind.IsKeyChange();
         return new Invocation
         {
             Id = runner.NextId(),

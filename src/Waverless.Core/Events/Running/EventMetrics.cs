@@ -182,7 +182,7 @@ internal sealed class EventMetrics
     public void Failed(FunctionAddress function, ErrorClass error) =>
         _failures.Add(1, Tags(function, error));
 
-    public void Buried(FunctionAddress function, ErrorClass error) =>
+    public void DeadLettered(FunctionAddress function, ErrorClass error) =>
         _deadLetters.Add(1, Tags(function, error));
 
     /// <summary>Counts dead letters that were removed.</summary>

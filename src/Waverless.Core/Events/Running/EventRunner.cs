@@ -35,7 +35,7 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            await waiter.On(GoneAsync(lane, pending));
+            await waiter.On(FailUndeployedAsync(lane, pending));
             return;
         }
 
@@ -44,7 +44,7 @@ internal sealed class EventRunner(
         {
             outcome = await RunAdmittedAsync(function, lane, pending, null, waiter);
         }
-        catch (OperationCanceledException) when (IsOver(lane))
+        catch (OperationCanceledException) when (IsStopped(lane))
         {
             return;
         }
@@ -61,7 +61,7 @@ internal sealed class EventRunner(
         }
 
         await waiter.On(settlement.SettleAsync(lane, pending, function, outcome));
-        Announce(lane, pending, function);
+        NotifyWaiters(lane, pending, function);
     }
 
     /// <summary>Runs a batch of events as one invocation.</summary>
@@ -78,13 +78,13 @@ internal sealed class EventRunner(
             foreach (var group in WindowGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);
-                await waiter.On(GoneAsync(lane, events[group[0]]));
+                await waiter.On(FailUndeployedAsync(lane, events[group[0]]));
             }
 
             return;
         }
 
-        if (placer?.MayNotRunHere(function) == true)
+        if (placer?.MustRunRemotely(function) == true)
         {
             // The function must run on another node. Batches cannot be sent there, so each event is
             // sent separately.
@@ -107,7 +107,7 @@ internal sealed class EventRunner(
         {
             outcome = await RunAdmittedAsync(function, lane, events[0], window, waiter);
         }
-        catch (OperationCanceledException) when (IsOver(lane))
+        catch (OperationCanceledException) when (IsStopped(lane))
         {
             return;
         }
@@ -122,23 +122,23 @@ internal sealed class EventRunner(
         }
 
         await waiter.On(settlement.SettleWindowAsync(lane, window, function, outcome));
-        Announce(lane, events[0], function);
+        NotifyWaiters(lane, events[0], function);
     }
 
     /// <summary>
     /// Notifies the callers that wait for the job or workflow to which an event belongs. A job's
     /// event is never batched with other events.
     /// </summary>
-    private void Announce(FunctionLane lane, PendingEvent pending, DeployedFunction function)
+    private void NotifyWaiters(FunctionLane lane, PendingEvent pending, DeployedFunction function)
     {
         if (pending.Job is { } job)
         {
-            functions.Jobs.Changed(new JobId(job.Key, lane.Inbox.Id));
+            functions.Jobs.NotifyChanged(new JobId(job.Key, lane.Inbox.Id));
         }
         else if (function.Manifest.IsWorkflow)
         {
             var id = Encoding.UTF8.GetString(pending.Record.OrderingKey.Span);
-            functions.Jobs.Changed(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
+            functions.Jobs.NotifyChanged(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class EventRunner(
 
         if (!function.App.Loaded.Traits.IsContained || pending.Job is not null)
         {
-            await waiter.On(ConfirmAsync(lane, pending, window));
+            await waiter.On(WaitDurableAsync(lane, pending, window));
         }
 
         if (window is null && await waiter.On(PlaceAsync(function, lane, pending)) is { } elsewhere)
@@ -206,7 +206,7 @@ internal sealed class EventRunner(
 
         if (
             !function.Gate.TryEnter()
-            && !await waiter.On(function.Gate.EnterTriggeredAsync(lane.Inbox.Ownership.Ends))
+            && !await waiter.On(function.Gate.EnterTriggeredAsync(lane.Inbox.Ownership.Token))
         )
         {
             return null;
@@ -220,7 +220,7 @@ internal sealed class EventRunner(
             }
 
             var now = parts.Time.GetTimestamp();
-            var call = Call(function, lane, pending, window, now);
+            var call = CreateCall(function, lane, pending, window, now);
             return await waiter.On(functions.RunAsync(function, call, now));
         }
         finally
@@ -234,9 +234,9 @@ internal sealed class EventRunner(
     /// If the node is stopping, the event stays in the store instead. If the node may still receive
     /// the app from its cluster, the event is postponed.
     /// </remarks>
-    private ValueTask GoneAsync(FunctionLane lane, PendingEvent pending)
+    private ValueTask FailUndeployedAsync(FunctionLane lane, PendingEvent pending)
     {
-        if (IsOver(lane))
+        if (IsStopped(lane))
         {
             return default;
         }
@@ -247,7 +247,7 @@ internal sealed class EventRunner(
             return default;
         }
 
-        return settlement.BuryAsync(
+        return settlement.DeadLetterAsync(
             lane,
             pending,
             ErrorClass.FunctionGone,
@@ -255,13 +255,14 @@ internal sealed class EventRunner(
         );
     }
 
-    private bool IsOver(FunctionLane lane) => parts.Tasks.IsStopping || lane.Inbox.Ownership.IsOver;
+    private bool IsStopped(FunctionLane lane) =>
+        parts.Tasks.IsStopping || lane.Inbox.Ownership.HasEnded;
 
     /// <summary>
     /// Waits until the commits that created the events are durable. Otherwise, the function could
     /// cause side effects for an event that is then lost in a crash.
     /// </summary>
-    private ValueTask ConfirmAsync(FunctionLane lane, PendingEvent pending, EventWindow? window)
+    private ValueTask WaitDurableAsync(FunctionLane lane, PendingEvent pending, EventWindow? window)
     {
         return parts.Engine is IEarlyEvents { AnnouncesEarly: true } engine ? WaitAsync() : default;
 
@@ -270,8 +271,8 @@ internal sealed class EventRunner(
             var revision =
                 window?.Pending.Max(static item => item.Position.Revision)
                 ?? pending.Position.Revision;
-            await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Ends);
-            if (lane.Inbox.Ownership.IsOver)
+            await engine.ConfirmAsync(lane.Inbox.Id, revision, lane.Inbox.Ownership.Token);
+            if (lane.Inbox.Ownership.HasEnded)
             {
                 // This node lost the partition while waiting for the event's commit to become
                 // durable, so that commit may have been lost.
@@ -306,11 +307,11 @@ internal sealed class EventRunner(
         FunctionLane lane,
         PendingEvent pending
     ) =>
-        placer?.PlaceOf(function, lane.Inbox.Id) is { IsHere: false } place
-            ? RunElsewhereAsync(placer, place, function, lane, pending)
+        placer?.PlaceOf(function, lane.Inbox.Id) is { IsLocal: false } place
+            ? RunRemotelyAsync(placer, place, function, lane, pending)
             : default;
 
-    private async ValueTask<FunctionOutcome?> RunElsewhereAsync(
+    private async ValueTask<FunctionOutcome?> RunRemotelyAsync(
         IEventPlacer nodes,
         CallPlace place,
         DeployedFunction function,
@@ -318,7 +319,7 @@ internal sealed class EventRunner(
         PendingEvent pending
     )
     {
-        await ConfirmAsync(lane, pending, window: null);
+        await WaitDurableAsync(lane, pending, window: null);
         if (pending.Job is { } job && !await BeginJobAsync(lane, pending, job))
         {
             return CancelledJob(function);
@@ -353,7 +354,7 @@ internal sealed class EventRunner(
             false
         );
 
-    private FunctionCall Call(
+    private FunctionCall CreateCall(
         DeployedFunction function,
         FunctionLane lane,
         PendingEvent pending,
@@ -361,7 +362,7 @@ internal sealed class EventRunner(
         long now
     )
     {
-        Failpoints.Pass(Failpoint.EventTaken);
+        Failpoints.Hit(Failpoint.EventTaken);
         var deadline = Deadline.After(now, parts.Time, function.Manifest.Limits.Timeout);
         var call = EventInvocation.Of(
             functions,
@@ -371,7 +372,7 @@ internal sealed class EventRunner(
             deadline,
             window
         );
-        var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Ends;
+        var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Token;
         return new FunctionCall(call, lane, pending, ends);
     }
 }

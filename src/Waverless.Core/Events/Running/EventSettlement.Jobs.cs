@@ -22,9 +22,9 @@ internal sealed partial class EventSettlement
             return EndCancelledAsync(lane, pending, tag);
         }
 
-        if (JobRecords.Refuse(function.Address, tag, result) is { } tooLarge)
+        if (JobRecords.ValidateResult(function.Address, tag, result) is { } tooLarge)
         {
-            return FailedAsync(lane, pending, function, tooLarge);
+            return OnFailedAsync(lane, pending, function, tooLarge);
         }
 
         var commit = new Commit { Ownership = lane.Inbox.Ownership };

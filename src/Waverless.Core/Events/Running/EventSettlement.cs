@@ -15,7 +15,7 @@ internal sealed partial class EventSettlement(
     RetryPolicy retries
 )
 {
-    private static readonly TimeSpan BookkeepingPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CommitRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Processes the outcome of an event. If the outcome is null, the event runs again later.
@@ -27,7 +27,7 @@ internal sealed partial class EventSettlement(
         in FunctionOutcome? outcome
     )
     {
-        Failpoints.Pass(Failpoint.EventRan);
+        Failpoints.Hit(Failpoint.EventRan);
         var result = outcome?.Result;
         if (HasMoved(lane, outcome))
         {
@@ -46,7 +46,7 @@ internal sealed partial class EventSettlement(
         switch (result?.Status)
         {
             case InvocationStatus.Completed:
-                Completed(lane, pending, outcome!.Value.CompletionCommitted);
+                OnCompleted(lane, pending, outcome!.Value.CompletionCommitted);
                 lane.Release(pending);
                 return default;
             case null:
@@ -61,7 +61,7 @@ internal sealed partial class EventSettlement(
             case InvocationStatus.Cancelled when parts.Tasks.IsStopping:
                 return default;
             default:
-                return FailedAsync(lane, pending, function, result.Value);
+                return OnFailedAsync(lane, pending, function, result.Value);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed partial class EventSettlement(
 
         if (isCompleted && !window.HasFailed)
         {
-            Completed(lane, events, outcome!.Value.CompletionCommitted);
+            OnCompleted(lane, events, outcome!.Value.CompletionCommitted);
             lane.Release(events);
             return;
         }
@@ -137,7 +137,7 @@ internal sealed partial class EventSettlement(
         }
     }
 
-    public async ValueTask BuryAsync(
+    public async ValueTask DeadLetterAsync(
         FunctionLane lane,
         PendingEvent pending,
         ErrorClass error,
@@ -145,7 +145,7 @@ internal sealed partial class EventSettlement(
     )
     {
         var commit = new Commit { Ownership = lane.Inbox.Ownership };
-        var record = Failed(pending.Record, error, text);
+        var record = WithFailure(pending.Record, error, text);
         commit.Bury(lane.Utf8Function, pending.State, pending.Position, record);
         var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
         var letter = new DeadLetter(id, record, IsParked: false);
@@ -160,7 +160,7 @@ internal sealed partial class EventSettlement(
             return;
         }
 
-        Failpoints.Pass(Failpoint.Buried);
+        Failpoints.Hit(Failpoint.Buried);
         Log.Buried(parts.Logger, lane.Address, pending.Id, text);
         keeper.Add(lane, id, record);
         lane.Inbox.Failed(lane, pending);
@@ -172,7 +172,7 @@ internal sealed partial class EventSettlement(
     /// so, the outcome must be ignored, and the new owner runs the events again.
     /// </summary>
     private static bool HasMoved(FunctionLane lane, in FunctionOutcome? outcome) =>
-        lane.Inbox.Ownership.IsOver && outcome is not { CompletionCommitted: true };
+        lane.Inbox.Ownership.HasEnded && outcome is not { CompletionCommitted: true };
 
     private async ValueTask SettleGroupAsync(
         FunctionLane lane,
@@ -188,7 +188,7 @@ internal sealed partial class EventSettlement(
             var pending = events[index];
             if (window.Succeeded(index))
             {
-                Completed(lane, pending, outcome.CompletionCommitted);
+                OnCompleted(lane, pending, outcome.CompletionCommitted);
                 continue;
             }
 
@@ -199,7 +199,7 @@ internal sealed partial class EventSettlement(
                 InvocationStatus.Failed,
                 window.FailureAt(index) ?? "An earlier event with the same key failed."
             );
-            await FailedAsync(lane, pending, function, failure.Naming(function.Address));
+            await OnFailedAsync(lane, pending, function, failure.WithFunction(function.Address));
             return;
         }
 
@@ -236,7 +236,7 @@ internal sealed partial class EventSettlement(
                 or InvocationStatus.StorageFull
                 or InvocationStatus.StorageFailed;
 
-    private static void Completed(FunctionLane lane, PendingEvent pending, bool isCommitted)
+    private static void OnCompleted(FunctionLane lane, PendingEvent pending, bool isCommitted)
     {
         if (isCommitted)
         {
@@ -248,7 +248,7 @@ internal sealed partial class EventSettlement(
         }
     }
 
-    private static void Completed(
+    private static void OnCompleted(
         FunctionLane lane,
         IReadOnlyList<PendingEvent> events,
         bool isCommitted
@@ -264,7 +264,7 @@ internal sealed partial class EventSettlement(
         }
     }
 
-    private ValueTask FailedAsync(
+    private ValueTask OnFailedAsync(
         FunctionLane lane,
         PendingEvent pending,
         DeployedFunction function,
@@ -283,10 +283,10 @@ internal sealed partial class EventSettlement(
         var error = ErrorClasses.Of(result.Status);
         var text = $"{result.Status}: {result.Error}";
         parts.Metrics.Failed(lane.Address, error);
-        if (retries.After(attempts, function.Manifest.Retry, error) is { } wait)
+        if (retries.GetDelay(attempts, function.Manifest.Retry, error) is { } wait)
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
-            return RescheduleAsync(lane, pending, dueMs, Failed(pending.Record, error, text));
+            return RescheduleAsync(lane, pending, dueMs, WithFailure(pending.Record, error, text));
         }
 
         return
@@ -294,7 +294,7 @@ internal sealed partial class EventSettlement(
             && pending.IsOrdered
             && parts.Parked.HasRoom(lane)
             ? ParkAsync(lane, pending, error, text)
-            : BuryAsync(lane, pending, error, text);
+            : DeadLetterAsync(lane, pending, error, text);
     }
 
     private ValueTask ParkAsync(
@@ -305,7 +305,7 @@ internal sealed partial class EventSettlement(
     )
     {
         Log.Parked(parts.Logger, lane.Address, pending.Id, text);
-        var failed = Failed(pending.Record, error, text);
+        var failed = WithFailure(pending.Record, error, text);
         var record = failed with { Flags = failed.Flags | EventFlags.Parked };
         return RescheduleAsync(lane, pending, ParkedEvents.DueMs, record);
     }
@@ -318,7 +318,7 @@ internal sealed partial class EventSettlement(
     )
     {
         var commit = new Commit { Ownership = lane.Inbox.Ownership };
-        Failpoints.Pass(Failpoint.RetryDecided);
+        Failpoints.Hit(Failpoint.RetryDecided);
         commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
         if (pending.Job is { } job)
         {
@@ -337,7 +337,7 @@ internal sealed partial class EventSettlement(
             return;
         }
 
-        Failpoints.Pass(Failpoint.RetryWritten);
+        Failpoints.Hit(Failpoint.RetryWritten);
         var position = pending.Position with { DueMs = dueMs };
         var later = new PendingEvent(lane.Inbox.Id, position, EventState.Due, record)
         {
@@ -357,7 +357,7 @@ internal sealed partial class EventSettlement(
         Commit commit
     )
     {
-        if (pending.IsDoubtful)
+        if (pending.MayHaveDuplicate)
         {
             commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
         }
@@ -366,18 +366,18 @@ internal sealed partial class EventSettlement(
         {
             case CommitStatus.Committed:
                 return true;
-            case CommitStatus.ConditionFailed when pending.IsDoubtful:
+            case CommitStatus.ConditionFailed when pending.MayHaveDuplicate:
                 lane.Inbox.Ended(lane, [pending]);
                 lane.Release(pending);
                 return false;
             default:
                 // The commit failed and left the event's record unchanged, so the event must run again.
-                Postpone(lane, pending, BookkeepingPause);
+                Postpone(lane, pending, CommitRetryDelay);
                 return false;
         }
     }
 
-    private EventRecord Failed(EventRecord record, ErrorClass error, string text)
+    private EventRecord WithFailure(EventRecord record, ErrorClass error, string text)
     {
         var attempt = record.Attempt + 1;
         var last = new EventError(attempt, parts.NowMs, error, text);
@@ -391,7 +391,7 @@ internal sealed partial class EventSettlement(
 
     /// <summary>Runs the event again later. This does not count as an attempt.</summary>
     public void PostponeOverloaded(FunctionLane lane, PendingEvent pending) =>
-        Postpone(lane, pending, retries.WhenOverloaded());
+        Postpone(lane, pending, retries.GetOverloadDelay());
 
     private void Postpone(FunctionLane lane, PendingEvent pending, TimeSpan wait) =>
         lane.Postpone(pending, parts.NowMs + (long)wait.TotalMilliseconds);

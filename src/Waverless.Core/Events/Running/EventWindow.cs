@@ -12,12 +12,12 @@ internal sealed class EventWindow
     /// <summary>
     /// Special event index which indicates that a write belongs to all events of the invocation.
     /// </summary>
-    public const int Common = -1;
+    public const int AllEvents = -1;
 
     private readonly IReadOnlyList<PendingEvent> _pending;
     private readonly FunctionEvent[] _events;
     private readonly string?[] _failures;
-    private readonly bool[] _isBehind;
+    private readonly bool[] _isBlocked;
     private readonly bool[] _hasWritten;
 
     public EventWindow(IReadOnlyList<PendingEvent> pending)
@@ -31,7 +31,7 @@ internal sealed class EventWindow
         }
 
         _failures = new string?[pending.Count];
-        _isBehind = new bool[pending.Count];
+        _isBlocked = new bool[pending.Count];
         _hasWritten = new bool[pending.Count];
     }
 
@@ -46,15 +46,15 @@ internal sealed class EventWindow
     public string? FirstFailure => HasFailed ? Array.Find(_failures, why => why is not null) : null;
 
     /// <summary>Index of the event that was begun last. -1 if none has been begun.</summary>
-    public int Current { get; private set; } = Common;
+    public int Current { get; private set; } = AllEvents;
 
     /// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {
-        Current = Common;
+        Current = AllEvents;
         HasFailed = false;
         Array.Clear(_failures);
-        Array.Clear(_isBehind);
+        Array.Clear(_isBlocked);
         Array.Clear(_hasWritten);
     }
 
@@ -72,9 +72,9 @@ internal sealed class EventWindow
         Current = index;
     }
 
-    public void HasWritten()
+    public void MarkWritten()
     {
-        if (Current != Common)
+        if (Current != AllEvents)
         {
             _hasWritten[Current] = true;
         }
@@ -95,7 +95,7 @@ internal sealed class EventWindow
         _failures[index] ??= reason;
         for (var later = index + 1; later < _events.Length; later++)
         {
-            _isBehind[later] |= IsSameKey(index, later);
+            _isBlocked[later] |= IsSameKey(index, later);
         }
     }
 
@@ -108,7 +108,7 @@ internal sealed class EventWindow
     /// the same ordering key failed.
     /// </summary>
     public bool Succeeded(int index) =>
-        index == Common || (_failures[index] is null && !_isBehind[index]);
+        index == AllEvents || (_failures[index] is null && !_isBlocked[index]);
 
     public bool IsSameKey(int one, int other) =>
         _pending[one].IsOrdered && _pending[one].OrderingKey == _pending[other].OrderingKey;

@@ -11,14 +11,14 @@ internal interface IEventPlacer
     CallPlace PlaceOf(DeployedFunction function, PartitionId home);
 
     /// <summary>Returns whether the events of a function must not run on this node.</summary>
-    bool MayNotRunHere(DeployedFunction function);
+    bool MustRunRemotely(DeployedFunction function);
 
     /// <summary>
     /// Runs an event on another node. If that node fails, tries a limited number of other nodes.
     /// </summary>
     /// <param name="place">Node to try first.</param>
     /// <param name="function">Function to run.</param>
-    /// <param name="pending">The event. This method sets its <c>IsDoubtful</c> property.</param>
+    /// <param name="pending">The event. This method sets its <c>MayHaveDuplicate</c> property.</param>
     /// <param name="home">Partition of the event.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>Outcome of the event. Null if the event must run on this node.</returns>

@@ -12,7 +12,7 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
     /// <summary>Number of events that a lane runs before it yields its thread to other lanes.</summary>
     private const int EventsPerTurn = 64;
 
-    private static readonly TimeSpan FullPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan QueueFullDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly ThreadWaiter _waiter = new(threads);
 
@@ -73,7 +73,7 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
 
         parts.Tasks.Start(async () =>
         {
-            await parts.Tasks.DelayAsync(FullPause);
+            await parts.Tasks.DelayAsync(QueueFullDelay);
             if (!parts.Tasks.IsStopping)
             {
                 Queue(work);
@@ -101,7 +101,7 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
         {
             if (!lane.TryTake(out var pending, out var window))
             {
-                inbox.RanDry();
+                inbox.OnLaneEmpty();
                 return false;
             }
 
@@ -110,7 +110,7 @@ internal sealed class LaneDispatcher(EventParts parts, EventRunner runner, IGues
                     ? runner.RunAsync(lane, pending, waiter)
                     : runner.RunWindowAsync(lane, window, waiter)
             );
-            if (inbox.Completions.Count >= CompletionBuffer.FlushAt)
+            if (inbox.Completions.Count >= CompletionBuffer.FlushThreshold)
             {
                 await waiter.On(inbox.FlushAsync());
             }

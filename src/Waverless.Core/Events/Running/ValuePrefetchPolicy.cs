@@ -13,22 +13,22 @@ internal sealed class ValuePrefetchPolicy
 {
     /// <summary>
     /// Number of consecutive prefetched values that the function can leave unread. After that, only
-    /// one in <see cref="TryEvery"/> events includes its key's value.
+    /// one in <see cref="ProbeEvery"/> events includes its key's value.
     /// </summary>
-    public const int UselessMax = 8;
+    public const int UnreadMax = 8;
 
     /// <summary>
     /// After a function has stopped reading prefetched values, one in this many events still includes
     /// its key's value. This lets the policy detect when the function reads the values again.
     /// </summary>
-    public const int TryEvery = 64;
+    public const int ProbeEvery = 64;
 
-    private int _useless;
-    private int _passed;
+    private int _unread;
+    private int _skipped;
 
     /// <summary>Returns whether the next event should include its value.</summary>
-    public bool IsDue() => _useless < UselessMax || ++_passed % TryEvery == 0;
+    public bool ShouldPrefetch() => _unread < UnreadMax || ++_skipped % ProbeEvery == 0;
 
     /// <summary>Records whether the function read a value that was sent.</summary>
-    public void Learn(bool wasOfUse) => _useless = wasOfUse ? 0 : _useless + 1;
+    public void RecordUsage(bool wasOfUse) => _unread = wasOfUse ? 0 : _unread + 1;
 }

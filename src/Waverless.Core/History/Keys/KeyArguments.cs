@@ -31,7 +31,7 @@ internal readonly record struct KeyArguments(
     /// <summary>
     /// Reads the arguments of a query. Returns the error response, or null on success.
     /// </summary>
-    public static ViewAnswer? Read(ViewQuery query, out KeyArguments arguments)
+    public static ViewResponse? Read(ViewQuery query, out KeyArguments arguments)
     {
         arguments = default;
         var key = new byte[query[Name]?.Length ?? 0];
@@ -39,17 +39,17 @@ internal readonly record struct KeyArguments(
             query[App] is not { } app
             || !Convert.TryFromBase64String(query[Name] ?? "", key, out var length)
             || length == 0
-            || !query.TryNumber(Number, 0, PartitionId.CountMax - 1, 0, out var number)
+            || !query.TryGetNumber(Number, 0, PartitionId.CountMax - 1, 0, out var number)
         )
         {
-            return ViewAnswer.Refuse(
-                ViewAnswer.BadRequest,
+            return ViewResponse.Error(
+                ViewResponse.BadRequest,
                 "Expected 'app' and 'keyBase64', and 'partition' if the app has several partitions."
             );
         }
 
-        var isRead = query.TryNumber(Revision, 0, long.MaxValue, long.MaxValue, out var upTo);
-        isRead &= query.TryNumber(Time, 0, long.MaxValue, long.MaxValue, out var untilMs);
+        var isRead = query.TryGetNumber(Revision, 0, long.MaxValue, long.MaxValue, out var upTo);
+        isRead &= query.TryGetNumber(Time, 0, long.MaxValue, long.MaxValue, out var untilMs);
         arguments = new KeyArguments(
             new PartitionId(app, (int)number),
             new KvKey(key.AsMemory(0, length)),
@@ -58,8 +58,8 @@ internal readonly record struct KeyArguments(
         );
         return isRead
             ? null
-            : ViewAnswer.Refuse(
-                ViewAnswer.BadRequest,
+            : ViewResponse.Error(
+                ViewResponse.BadRequest,
                 "Expected 'revision' and 'timeMs' to be numbers of at least 0."
             );
     }

@@ -15,23 +15,23 @@ internal sealed class KeyChangesView(KeyHistory past) : INodeView
 
     public IViewMerge? Merge => null;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (KeyArguments.Read(query, out var about) is { } refused)
         {
             return new(refused);
         }
 
-        if (!query.TryNumber("limit", 1, HistoryLimits.PageMax, 100, out var limit))
+        if (!query.TryGetNumber("limit", 1, HistoryLimits.PageMax, 100, out var limit))
         {
             return new(
-                ViewAnswer.Refuse(ViewAnswer.BadRequest, "Expected 'limit' from 1 to 1000.")
+                ViewResponse.Error(ViewResponse.BadRequest, "Expected 'limit' from 1 to 1000.")
             );
         }
 
         var moment = new ChangeQuery(about.UpTo, about.UntilMs, (int)limit);
         var found = past.Read(about.Partition, about.Key, moment);
-        return new(ViewAnswer.Of(json => Write(json, found)));
+        return new(ViewResponse.Of(json => Write(json, found)));
     }
 
     private static void Write(Utf8JsonWriter json, KeyChanges found)

@@ -16,7 +16,7 @@ internal sealed class KeyHistory(IStorageEngine engine)
             : new KeyChanges([], ulong.MaxValue, IsCovered: false, IsLast: true);
 
     /// <summary>Returns the number of the latest revision of a partition.</summary>
-    public async ValueTask<ulong> LastAsync(PartitionId p, CancellationToken ct)
+    public async ValueTask<ulong> GetRevisionAsync(PartitionId p, CancellationToken ct)
     {
         using var now = await engine.SnapshotAsync(p, default, ct);
         return now.Number;

@@ -20,7 +20,7 @@ internal sealed class PastValueView(KeyHistory past) : INodeView
 
     public IViewMerge? Merge => null;
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (KeyArguments.Read(query, out var about) is { } refused)
         {
@@ -28,18 +28,18 @@ internal sealed class PastValueView(KeyHistory past) : INodeView
         }
 
         // A future time is accepted, because clocks differ. A future revision is rejected.
-        var last = await past.LastAsync(about.Partition, ct);
+        var last = await past.GetRevisionAsync(about.Partition, ct);
         if (about.UpTo > last && about.UpTo != long.MaxValue)
         {
-            return ViewAnswer.Refuse(
-                ViewAnswer.BadRequest,
+            return ViewResponse.Error(
+                ViewResponse.BadRequest,
                 $"Revision {about.UpTo} does not exist. The latest revision of partition "
                     + $"{about.Partition} is {last}."
             );
         }
 
         var found = await past.AsOfAsync(about.Partition, about.Key, about.UpTo, about.UntilMs, ct);
-        return ViewAnswer.Of(json =>
+        return ViewResponse.Of(json =>
         {
             json.WriteString(State, found.State.ToString());
             json.WriteNumber(Revision, found.Number);

@@ -27,7 +27,7 @@ internal sealed class CommitPreview(string app)
     /// <summary>
     /// Returns an error if the function does not support dry runs, otherwise null.
     /// </summary>
-    public static InvocationResult? Refuse(DeployedFunction function)
+    public static InvocationResult? Validate(DeployedFunction function)
     {
         var why =
             function.App.Loaded.Traits.Kind == InstanceKind.Shared
@@ -53,7 +53,7 @@ internal sealed class CommitPreview(string app)
             $"'{function}' {what}, which a dry run does not allow because it has effects."
         );
 
-    public void Take(Commit commit, IReadOnlyList<Message> messages)
+    public void Record(Commit commit, IReadOnlyList<Message> messages)
     {
         var reader = commit.Read();
         while (reader.TryRead(out var operation))

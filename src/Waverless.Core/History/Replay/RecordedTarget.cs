@@ -9,7 +9,7 @@ namespace Waverless.History;
 /// </summary>
 internal static class RecordedTarget
 {
-    private const string Escaped = "%3F";
+    private const string EscapedMark = "%3F";
 
     /// <summary>
     /// Returns the path and query string to record for an invocation's HTTP request. Null if there is
@@ -41,7 +41,7 @@ internal static class RecordedTarget
         StoredIn(call)?.Method ?? call.Request?.HttpMethod;
 
     private static string? Escape(string? path) =>
-        path?.Replace("?", Escaped, StringComparison.Ordinal);
+        path?.Replace("?", EscapedMark, StringComparison.Ordinal);
 
     /// <summary>
     /// Returns the HTTP request that is stored in the invocation's event. Null if there is none.
@@ -102,7 +102,7 @@ internal static class RecordedTarget
     {
         var parts = target?.Split('?', 2) ?? [];
         return (
-            parts.FirstOrDefault()?.Replace(Escaped, "?", StringComparison.Ordinal),
+            parts.FirstOrDefault()?.Replace(EscapedMark, "?", StringComparison.Ordinal),
             parts.Length > 1 ? HttpHead.OfQuery(parts[1]) : null
         );
     }

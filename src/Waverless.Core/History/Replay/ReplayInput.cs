@@ -16,7 +16,7 @@ internal static class ReplayInput
     }
 
     /// <summary>Returns an error message that explains why the input is not available.</summary>
-    public static string Missing(HistoryEntry entry) =>
+    public static string DescribeMissing(HistoryEntry entry) =>
         entry.IsRedacted
             ? $"The input of '{entry.Id}' was not stored, because '{entry.Function}' has 'history: "
                 + $"{nameof(HistoryMode.Metadata).ToLowerInvariant()}'; expected an input in the body."

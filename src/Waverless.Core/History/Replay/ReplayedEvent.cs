@@ -22,7 +22,7 @@ internal static class ReplayedEvent
             return null;
         }
 
-        var isOfKey = entry.Trigger.IsOfKey();
+        var isOfKey = entry.Trigger.IsKeyTrigger();
         var bytes = input.Bytes.ToArray();
         var record = new EventRecord
         {

@@ -16,21 +16,21 @@ internal sealed class HistoryMatch(HistoryFilter filter)
     private readonly TextPattern? _text = filter.Text is { } text ? new TextPattern(text) : null;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public bool Covers(ReadOnlySpan<byte> record)
+    public bool Matches(ReadOnlySpan<byte> record)
     {
         var head = new HistoryRecordHeader(record);
-        return head.IsKnown
-            && Covers(head)
-            && CoversNames(record[HistoryRecordHeader.Bytes..])
+        return head.IsSupported
+            && Matches(head)
+            && MatchesNames(record[HistoryRecordHeader.Bytes..])
             && _text?.IsIn(record[HistoryRecordHeader.Bytes..]) != false;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private bool Covers(in HistoryRecordHeader head) =>
+    private bool Matches(in HistoryRecordHeader head) =>
         head.DurationMicros >= filter.MicrosMin
         && head.StartedMicros < filter.UntilMicros
         && head.EndedMicros >= filter.SinceMicros
-        && IsBehind(head)
+        && IsAfterCursor(head)
         && (
             filter.Completed is not { } completed
             || completed == (head.Outcome == InvocationStatus.Completed)
@@ -39,14 +39,14 @@ internal sealed class HistoryMatch(HistoryFilter filter)
         && (filter.Trigger is not { } trigger || trigger == head.Trigger)
         && (filter.Trace is not { } trace || trace == (head.Trace.TraceHigh, head.Trace.TraceLow));
 
-    private bool IsBehind(in HistoryRecordHeader head) =>
+    private bool IsAfterCursor(in HistoryRecordHeader head) =>
         head.EndedMicros < filter.After.EndedMicros
         || (
             head.EndedMicros == filter.After.EndedMicros
             && string.CompareOrdinal(head.Id.ToString(), filter.After.Id) < 0
         );
 
-    private bool CoversNames(ReadOnlySpan<byte> rest) =>
+    private bool MatchesNames(ReadOnlySpan<byte> rest) =>
         (_app is null && _function is null && _key is null)
         || (
             Leb128.TryReadBytes(ref rest, out var app)

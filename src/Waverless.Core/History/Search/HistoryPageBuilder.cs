@@ -21,18 +21,18 @@ internal sealed class HistoryPageBuilder(int limit)
         _found.Add((endedMicros, id, record.ToArray()));
         if (_found.Count > 2 * limit || (_found.Count > limit && OldestMicros == long.MinValue))
         {
-            Cut();
+            SortAndTrim();
         }
     }
 
-    public HistoryPage Take()
+    public HistoryPage Build()
     {
-        Cut();
+        SortAndTrim();
         var entries = _found.Take(limit).Select(item => HistoryCodec.Decode(item.Record));
         return new HistoryPage([.. entries.OfType<HistoryEntry>()], _found.Count <= limit);
     }
 
-    private void Cut()
+    private void SortAndTrim()
     {
         _found.Sort(
             static (one, other) =>

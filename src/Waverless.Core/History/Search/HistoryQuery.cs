@@ -54,13 +54,13 @@ internal static class HistoryQuery
                 return filter with { Outcome = outcome };
             case "trigger" when HistoryNames.Trigger(value) is { } trigger:
                 return filter with { Trigger = trigger };
-            case "minMs" when Number(value) is { } ms and >= 0 and < 1e15:
+            case "minMs" when ParseDouble(value) is { } ms and >= 0 and < 1e15:
                 return filter with { MicrosMin = (long)(ms * 1_000) };
             case "key":
                 return filter with { KeyPrefix = value };
-            case "since" when Micros(value) is { } since:
+            case "since" when ParseMicros(value) is { } since:
                 return filter with { SinceMicros = since };
-            case "until" when Micros(value) is { } until:
+            case "until" when ParseMicros(value) is { } until:
                 return filter with { UntilMicros = until };
             case "text":
                 return filter with { Text = value };
@@ -68,19 +68,19 @@ internal static class HistoryQuery
                 return filter with { Trace = trace };
             case "after" when HistoryCursor.TryParse(value, out var after):
                 return filter with { After = after };
-            case "limit" when Whole(value) is >= 1 and <= HistoryLimits.PageMax and var limit:
+            case "limit" when ParseInt(value) is >= 1 and <= HistoryLimits.PageMax and var limit:
                 return filter with { Limit = limit };
             default:
                 return null;
         }
     }
 
-    private static int? Whole(string value) =>
+    private static int? ParseInt(string value) =>
         int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
-    private static double? Number(string value) =>
+    private static double? ParseDouble(string value) =>
         double.TryParse(
             value,
             NumberStyles.AllowDecimalPoint,
@@ -90,7 +90,7 @@ internal static class HistoryQuery
             ? number
             : null;
 
-    private static long? Micros(string value) =>
+    private static long? ParseMicros(string value) =>
         DateTimeOffset.TryParse(
             value,
             CultureInfo.InvariantCulture,

@@ -36,7 +36,7 @@ internal sealed class HistoryRange
     public void Add(ReadOnlySpan<byte> record)
     {
         var head = new HistoryRecordHeader(record);
-        if (!head.IsKnown)
+        if (!head.IsSupported)
         {
             return;
         }

@@ -18,7 +18,7 @@ internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
 
     private long OldestMicros => Math.Max(_found.OldestMicros, filter.SinceMicros);
 
-    public HistoryPage Take() => _found.Take();
+    public HistoryPage ToPage() => _found.Build();
 
     public bool MayBeIn(HistoryRange range) =>
         range.NewestMicros >= OldestMicros && range.OldestMicros <= filter.After.EndedMicros;
@@ -29,7 +29,7 @@ internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
     public bool Visit(ReadOnlySpan<byte> record)
     {
         var head = new HistoryRecordHeader(record);
-        if (!head.IsKnown)
+        if (!head.IsSupported)
         {
             return true;
         }
@@ -40,7 +40,7 @@ internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
             return head.EndedMicros >= oldest - DisorderMicros;
         }
 
-        if (_match.Covers(record))
+        if (_match.Matches(record))
         {
             _found.Add(head.EndedMicros, head.Id, record);
         }

@@ -16,16 +16,19 @@ internal sealed class TextPattern
 
     private readonly string _text;
 
-    // _part is the longest ASCII substring of _text, in lower case. _small has one mask for each
+    // _part is the longest ASCII substring of _text, in lower case. _caseMasks has one mask for each
     // byte of _part: CaseBit for a letter, otherwise 0.
     private readonly byte[] _part;
-    private readonly byte[] _small;
+    private readonly byte[] _caseMasks;
 
     public TextPattern(string text)
     {
         _text = text;
         _part = Encoding.ASCII.GetBytes(LongestAscii(text).ToLowerInvariant());
-        _small = Array.ConvertAll(_part, one => char.IsAsciiLetter((char)one) ? CaseBit : (byte)0);
+        _caseMasks = Array.ConvertAll(
+            _part,
+            one => char.IsAsciiLetter((char)one) ? CaseBit : (byte)0
+        );
     }
 
     public bool IsIn(ReadOnlySpan<byte> utf8) =>
@@ -53,8 +56,11 @@ internal sealed class TextPattern
         var last = _part.Length - 1;
         var end = utf8.Length - last;
         var at = 0;
-        var (first, firstSmall) = (Vector128.Create(_part[0]), Vector128.Create(_small[0]));
-        var (final, finalSmall) = (Vector128.Create(_part[last]), Vector128.Create(_small[last]));
+        var (first, firstSmall) = (Vector128.Create(_part[0]), Vector128.Create(_caseMasks[0]));
+        var (final, finalSmall) = (
+            Vector128.Create(_part[last]),
+            Vector128.Create(_caseMasks[last])
+        );
         for (; at <= end - Vector128<byte>.Count; at += Vector128<byte>.Count)
         {
             var begins = Vector128.Create(utf8.Slice(at, Vector128<byte>.Count)) | firstSmall;
@@ -84,7 +90,7 @@ internal sealed class TextPattern
     {
         for (var i = 0; i < _part.Length; i++)
         {
-            if ((from[i] | _small[i]) != _part[i])
+            if ((from[i] | _caseMasks[i]) != _part[i])
             {
                 return false;
             }

@@ -14,24 +14,24 @@ internal sealed class HistoryEntryView(InvocationHistory? history) : INodeView
 
     public IViewMerge? Merge { get; } = new SingleNodeMerge();
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         var entry =
             history is not null && HistoryId.TryParse(query["id"], out var id)
                 ? await history.FindAsync(id)
                 : null;
         return entry is null
-            ? Gone(query)
-            : ViewAnswer.Of(json =>
+            ? NotFound(query)
+            : ViewResponse.Of(json =>
             {
                 HistoryJson.WriteMembers(json, entry);
                 HistoryJson.WriteDetails(json, entry);
             });
     }
 
-    public static ViewAnswer Gone(ViewQuery query) =>
-        ViewAnswer.Refuse(
-            ViewAnswer.NotFound,
+    public static ViewResponse NotFound(ViewQuery query) =>
+        ViewResponse.Error(
+            ViewResponse.NotFound,
             $"The history does not contain the invocation '{query["id"]}'; it may have been "
                 + "deleted. Use an id from the list of invocations."
         );

@@ -91,7 +91,7 @@ internal static class HistoryJson
 
         json.WriteStartObject(name);
         var bytes = payload.Bytes.ToArray();
-        WriteBytes(json, "text", "base64", payload.IsTruncated ? Whole(bytes) : bytes);
+        WriteBytes(json, "text", "base64", payload.IsTruncated ? TrimPartialChar(bytes) : bytes);
         json.WriteBoolean("truncated", payload.IsTruncated);
         WriteText(json, "contentType", payload.ContentType);
         json.WriteEndObject();
@@ -154,7 +154,7 @@ internal static class HistoryJson
     /// <summary>
     /// Removes the incomplete character, if any, from the end of truncated UTF-8 text.
     /// </summary>
-    private static ReadOnlySpan<byte> Whole(ReadOnlySpan<byte> bytes)
+    private static ReadOnlySpan<byte> TrimPartialChar(ReadOnlySpan<byte> bytes)
     {
         const int LongestCharacter = 4;
         for (var cut = 0; cut < LongestCharacter && cut < bytes.Length; cut++)

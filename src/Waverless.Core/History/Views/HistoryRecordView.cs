@@ -18,14 +18,14 @@ internal sealed class HistoryRecordView(InvocationHistory? history) : INodeView
 
     public IViewMerge? Merge { get; } = new SingleNodeMerge();
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         var entry =
             history is not null && HistoryId.TryParse(query["id"], out var id)
                 ? await history.FindAsync(id)
                 : null;
         return entry is null
-            ? HistoryEntryView.Gone(query)
-            : ViewAnswer.Of(json => json.WriteBase64String(Record, HistoryCodec.Encode(entry)));
+            ? HistoryEntryView.NotFound(query)
+            : ViewResponse.Of(json => json.WriteBase64String(Record, HistoryCodec.Encode(entry)));
     }
 }

@@ -12,17 +12,17 @@ internal sealed class HistoryView(InvocationHistory? history) : INodeView
     public IViewMerge? Merge { get; } =
         new MergedList(ViewName, HistoryJson.Cursor, isDescending: true);
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (!HistoryQuery.TryRead(query, out var filter, out var problem))
         {
-            return ViewAnswer.Refuse(ViewAnswer.BadRequest, problem!);
+            return ViewResponse.Error(ViewResponse.BadRequest, problem!);
         }
 
         var page = history is null
             ? new HistoryPage([], IsLast: true)
             : await history.ListAsync(filter);
-        return ViewAnswer.Of(json =>
+        return ViewResponse.Of(json =>
         {
             json.WriteStartArray(ViewName);
             foreach (var entry in page.Entries)

@@ -18,12 +18,12 @@ internal static class TraceText
     /// </summary>
     public static (ulong High, ulong Low)? Parse(string text) =>
         text.Length == Digits
-        && Half(text.AsSpan(0, 16)) is { } high
-        && Half(text.AsSpan(16)) is { } low
+        && ParseHalf(text.AsSpan(0, 16)) is { } high
+        && ParseHalf(text.AsSpan(16)) is { } low
             ? (high, low)
             : null;
 
-    private static ulong? Half(ReadOnlySpan<char> digits) =>
+    private static ulong? ParseHalf(ReadOnlySpan<char> digits) =>
         ulong.TryParse(
             digits,
             NumberStyles.AllowHexSpecifier,

@@ -17,20 +17,20 @@ internal sealed class TraceView(InvocationHistory? history) : INodeView
 
     public IViewMerge? Merge { get; } = new MergedSpans();
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         var text = query[Argument] ?? "";
         if (TraceText.Parse(text) is not { } trace)
         {
-            return ViewAnswer.Refuse(
-                ViewAnswer.BadRequest,
+            return ViewResponse.Error(
+                ViewResponse.BadRequest,
                 $"'{text}' is not a trace id; expected 32 hexadecimal digits."
             );
         }
 
         var filter = new HistoryFilter { Trace = trace, Limit = HistoryLimits.PageMax };
         var entries = history is null ? [] : (await history.ListAsync(filter)).Entries;
-        return ViewAnswer.Of(json =>
+        return ViewResponse.Of(json =>
         {
             json.WriteString("trace", text);
             Write(json, entries);

@@ -9,9 +9,9 @@ internal sealed class AppServer : IDisposable
     /// Time after which an idle connection is closed. Many servers close idle connections after 5
     /// s.
     /// </summary>
-    public static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan _connectMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Func<CancellationToken, ValueTask<Stream>> _connect;
 
@@ -28,11 +28,11 @@ internal sealed class AppServer : IDisposable
 
             // The code that forwards a request sets the trace headers itself.
             ActivityHeadersPropagator = null,
-            PooledConnectionIdleTimeout = IdleMax,
-            ConnectTimeout = _connectMax,
+            PooledConnectionIdleTimeout = IdleTimeout,
+            ConnectTimeout = _connectTimeout,
             ConnectCallback = (_, ct) => connect(ct),
         };
-        Client = new HttpMessageInvoker(new OnceHandler(connections));
+        Client = new HttpMessageInvoker(new NoRetryHandler(connections));
     }
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed class AppServer : IDisposable
     /// Prevents automatic retries of requests that may have side effects. By default, the HTTP client
     /// retries any request without a body if the connection closes before the response.
     /// </summary>
-    private sealed class OnceHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+    private sealed class NoRetryHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
     {
         protected override Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request,

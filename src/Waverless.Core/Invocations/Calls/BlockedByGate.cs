@@ -16,7 +16,7 @@ namespace Waverless.Invocations;
 internal sealed class BlockedByGate(
     Invocation waiter,
     FunctionAddress caller,
-    WaitBound bound,
+    WaitCancellation bound,
     DeployedFunction function,
     Task entering
 ) : BlockedInvocation(waiter, bound)
@@ -25,7 +25,7 @@ internal sealed class BlockedByGate(
 
     public override Invocation? FindBlocker(BlockedSet blocked)
     {
-        var places = blocked.At(function.Gate);
+        var places = blocked.HoldersOf(function.Gate);
         return places.Count >= function.Gate.Concurrency ? places[0] : null;
     }
 

@@ -3,7 +3,7 @@ namespace Waverless.Invocations;
 /// <summary>Properties of a call that determine where it runs.</summary>
 /// <param name="Trigger">Trigger of the call.</param>
 /// <param name="PartitionKey">Value that selects the partition. Null selects partition 0.</param>
-/// <param name="IsOnce">
+/// <param name="IsIdempotent">
 /// Whether the call has an idempotency key, which is stored in its partition.
 /// </param>
 /// <param name="Hops">Number of times the call was forwarded between nodes.</param>
@@ -11,7 +11,7 @@ namespace Waverless.Invocations;
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,
-    bool IsOnce,
+    bool IsIdempotent,
     int Hops,
     bool IsExchange = false
 )

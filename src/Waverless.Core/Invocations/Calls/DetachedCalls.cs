@@ -26,7 +26,7 @@ internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeR
     {
         try
         {
-            await ready.Use().OrCancelledAsync(ct);
+            await ready.EnsureOpen().OrCancelledAsync(ct);
             return await CheckAsync(request, ct);
         }
         catch (OperationCanceledException)
@@ -53,22 +53,22 @@ internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeR
         var address = request.Function;
         if (!commits.Catalog.TryFind(address.App, address.Function, out var function))
         {
-            var missing = CallRefusal.NotFound(commits.Catalog, address);
+            var missing = CallRejection.NotFound(commits.Catalog, address);
             return new DetachedCall(default, missing);
         }
 
         var bytesMax = Math.Min(MessageLimits.PayloadBytesMax, function.Manifest.Limits.Body);
         var read = await PayloadReader.ReadAsync(request.Payload, bytesMax, ct);
-        if (read.Refusal is { } refusal)
+        if (read.Rejection is { } refusal)
         {
-            return new DetachedCall(default, refusal.Naming(address));
+            return new DetachedCall(default, refusal.WithFunction(address));
         }
 
         var payload = RequestInput.ToMessage(request, read.Payload.Bytes.ToArray());
         if (payload.Length > bytesMax)
         {
             var tooLarge = PayloadReader.TooLarge(payload.Length, bytesMax);
-            return new DetachedCall(default, tooLarge.Naming(address));
+            return new DetachedCall(default, tooLarge.WithFunction(address));
         }
 
         var home = new PartitionId(
@@ -77,7 +77,7 @@ internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeR
         );
         if (
             request.IdempotencyKey is not null
-            && IdempotencyRequest.Of(request, home, read.Payload).Refuse(function) is { } refused
+            && IdempotencyRequest.Of(request, home, read.Payload).Validate(function) is { } refused
         )
         {
             return new DetachedCall(default, refused);
@@ -146,7 +146,7 @@ internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeR
         InvocationRequest request,
         InvocationStatus status,
         string why
-    ) => new(default, InvocationResult.Fail(status, why).Naming(request.Function));
+    ) => new(default, InvocationResult.Fail(status, why).WithFunction(request.Function));
 }
 
 /// <summary>The result of enqueueing a call whose caller does not wait for the response.</summary>

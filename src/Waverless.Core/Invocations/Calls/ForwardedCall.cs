@@ -2,24 +2,24 @@ namespace Waverless.Invocations;
 
 /// <summary>Outcome of sending a call to other nodes.</summary>
 /// <param name="Result">The result. Null if the call should run on this node.</param>
-/// <param name="Doubt">
+/// <param name="InDoubtResult">
 /// Result of an attempt that got no response and may have taken effect. Null if there was no such
 /// attempt.
 /// </param>
 internal readonly record struct ForwardedCall(
     InvocationResult? Result,
-    InvocationResult? Doubt = null
+    InvocationResult? InDoubtResult = null
 )
 {
     /// <summary>
     /// Returns the result to report after a retry, normally <paramref name="later"/>. If the retry
-    /// was rejected, <see cref="Doubt"/> takes precedence when it is set. A rejection would wrongly
+    /// was rejected, <see cref="InDoubtResult"/> takes precedence when it is set. A rejection would wrongly
     /// imply that the call had no effect.
     /// </summary>
-    public InvocationResult Or(InvocationResult later) =>
-        Doubt is { } doubt && IsRefusal(later.Status) ? doubt : later;
+    public InvocationResult Resolve(InvocationResult later) =>
+        InDoubtResult is { } doubt && IsRejection(later.Status) ? doubt : later;
 
-    private static bool IsRefusal(InvocationStatus status) =>
+    private static bool IsRejection(InvocationStatus status) =>
         status
             is InvocationStatus.Unavailable
                 or InvocationStatus.Overloaded

@@ -5,13 +5,13 @@ namespace Waverless.Invocations;
 internal sealed partial class FunctionInvoker
 {
     /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
-    private const int MovesMax = 3;
+    private const int RedirectsMax = 3;
 
     /// <summary>
     /// Runs a function that uses a database transaction. If the function's partition moves during the
     /// call, the call is retried on the new owner, because only the owner can commit.
     /// </summary>
-    private async ValueTask<InvocationResult> FollowAsync(
+    private async ValueTask<InvocationResult> RunWithRedirectsAsync(
         ICallRouter router,
         DeployedFunction function,
         InvocationRequest request,
@@ -19,7 +19,7 @@ internal sealed partial class FunctionInvoker
     )
     {
         var result = await Admit(function, request, ct);
-        for (var moves = 0; result.HasMoved && moves < MovesMax; moves++)
+        for (var moves = 0; result.HasMoved && moves < RedirectsMax; moves++)
         {
             // Enter as a nested call, so that the call is forwarded even while this node is stopping.
             if (Enter(request.Function, null, isNested: true, out var found) is not null)
@@ -28,7 +28,7 @@ internal sealed partial class FunctionInvoker
             }
 
             var place = router.PlaceOf(found!, CallRoute.Of(request));
-            result = place.IsHere
+            result = place.IsLocal
                 ? await Admit(found!, request, ct)
                 : await ForwardAsync(router, place, found!, request, ct);
         }

@@ -23,7 +23,7 @@ internal sealed partial class FunctionInvoker
         Payload payload,
         string? idempotencyKey,
         TraceRef trace,
-        AnswerSlot? answer,
+        ResultSlot? answer,
         CancellationToken ct
     )
     {
@@ -43,9 +43,9 @@ internal sealed partial class FunctionInvoker
         }
 
         var route = new CallRoute(TriggerKind.Rpc, null, idempotencyKey is not null, caller.Hops);
-        var place = router?.PlaceOf(function!, route) ?? CallPlace.Here;
+        var place = router?.PlaceOf(function!, route) ?? CallPlace.Local;
         var forwarded = default(ForwardedCall);
-        if (!place.IsHere)
+        if (!place.IsLocal)
         {
             var request = new InvocationRequest(callee, payload)
             {
@@ -61,21 +61,21 @@ internal sealed partial class FunctionInvoker
             }
         }
 
-        return forwarded.Or(
-            await CallHereAsync(caller, function!, payload, idempotencyKey, trace, answer, ct)
+        return forwarded.Resolve(
+            await CallLocalAsync(caller, function!, payload, idempotencyKey, trace, answer, ct)
         );
     }
 
     /// <summary>
     /// Runs a nested call on this node, then releases the reference to the function's app version.
     /// </summary>
-    private async ValueTask<InvocationResult> CallHereAsync(
+    private async ValueTask<InvocationResult> CallLocalAsync(
         Caller caller,
         DeployedFunction function,
         Payload payload,
         string? idempotencyKey,
         TraceRef trace,
-        AnswerSlot? answer,
+        ResultSlot? answer,
         CancellationToken ct
     )
     {
@@ -90,11 +90,11 @@ internal sealed partial class FunctionInvoker
                 );
             }
 
-            if (!hasPlace && !SharesPlace(function, caller))
+            if (!hasPlace && !SharesSlot(function, caller))
             {
                 var left = threads.IsGuestThread
                     ? WaitOnThread(function, caller, ct)
-                    : await WaitForPlaceAsync(function, caller, ct);
+                    : await WaitForSlotAsync(function, caller, ct);
                 if (left is { } late)
                 {
                     return late;
@@ -107,9 +107,9 @@ internal sealed partial class FunctionInvoker
             {
                 var bodyMax = function.Manifest.Limits.Body;
                 var read = await PayloadReader.ReadAsync(payload, bodyMax, ct);
-                if (read.Refusal is { } unread)
+                if (read.Rejection is { } unread)
                 {
-                    return unread.Naming(function.Address);
+                    return unread.WithFunction(function.Address);
                 }
 
                 payload = read.Payload;
@@ -123,7 +123,7 @@ internal sealed partial class FunctionInvoker
             }
 
             var principal = $"app:{caller.Address.App}";
-            return await _once.RunAsync(
+            return await _idempotency.RunAsync(
                 function,
                 new IdempotencyRequest(nested.Home, principal, idempotencyKey, payload),
                 nested.Deadline,
@@ -151,7 +151,7 @@ internal sealed partial class FunctionInvoker
     /// limit counts only calls from outside the app. Nested calls within the app use the slot of the
     /// outer call.
     /// </summary>
-    private static bool SharesPlace(DeployedFunction function, in Caller caller)
+    private static bool SharesSlot(DeployedFunction function, in Caller caller)
     {
         var gate = function.App.Gate;
         if (function.Gate != gate)
@@ -190,7 +190,7 @@ internal sealed partial class FunctionInvoker
 
         try
         {
-            return runner.Waiter.Wait(WaitForPlaceAsync(function, caller, ct));
+            return runner.Waiter.Wait(WaitForSlotAsync(function, caller, ct));
         }
         finally
         {
@@ -201,15 +201,15 @@ internal sealed partial class FunctionInvoker
     /// <summary>
     /// Waits until the function has a free slot. Returns null, or the reason why the wait failed.
     /// </summary>
-    private async ValueTask<InvocationResult?> WaitForPlaceAsync(
+    private async ValueTask<InvocationResult?> WaitForSlotAsync(
         DeployedFunction function,
         Caller caller,
         CancellationToken ct
     )
     {
-        using var bound = WaitBound.Of(caller.Deadline, runner.Time, ct);
+        using var bound = WaitCancellation.Of(caller.Deadline, runner.Time, ct);
         var entering = EnterAsync(function.Gate, bound.Token);
-        var blocked = (caller.Invocation ?? _remoteWaits.FindBehind(caller)) is { } waiter
+        var blocked = (caller.Invocation ?? _remoteWaits.FindLocalCaller(caller)) is { } waiter
             ? new BlockedByGate(waiter, caller.Address, bound, function, entering)
             : null;
         runner.Locks.Deadlocks.Begin(blocked);
@@ -224,7 +224,7 @@ internal sealed partial class FunctionInvoker
             return blocked?.Deadlock is { } deadlock
                     ? InvocationResult.Fail(InvocationStatus.Deadlock, deadlock)
                 : caller.Deadline.Remaining(runner.Time) > TimeSpan.Zero
-                    ? CallRefusal.Cancelled(function.Address)
+                    ? CallRejection.Cancelled(function.Address)
                 : InvocationResult.Fail(
                     InvocationStatus.TimedOut,
                     $"'{function.Address}' did not start before the deadline of "
@@ -282,15 +282,15 @@ internal sealed partial class FunctionInvoker
     private ValueTask<InvocationResult> RunNestedAsync(
         DeployedFunction function,
         Invocation nested,
-        AnswerSlot? answer,
+        ResultSlot? answer,
         long now,
         CancellationToken ct
     )
     {
         var cancellation = ct.CanBeCanceled ? ct : runner.Stopping;
-        var call = new FunctionCall(nested, null, null, cancellation, Answer: answer);
+        var call = new FunctionCall(nested, null, null, cancellation, ResultSlot: answer);
         return !function.App.Loaded.Traits.RunsSynchronously || threads.IsGuestThread
             ? ResultOf(runner.RunAsync(function, call, now))
-            : OnThreadAsync(function, call);
+            : RunOnThreadAsync(function, call);
     }
 }

@@ -18,7 +18,7 @@ internal sealed partial class FunctionInvoker
     {
         if (!ready.IsReady)
         {
-            return CallRefusal.Stopping(entry.Function);
+            return CallRejection.Stopping(entry.Function);
         }
 
         if (Enter(entry.Function, null, isNested: false, out var function) is { } refused)
@@ -28,12 +28,12 @@ internal sealed partial class FunctionInvoker
 
         try
         {
-            return RefuseReplay(function!, entry, replay)
-                ?? await ReplayInTurnAsync(function!, entry, input, replay, ct);
+            return ValidateReplay(function!, entry, replay)
+                ?? await WaitAndReplayAsync(function!, entry, input, replay, ct);
         }
         catch (OperationCanceledException)
         {
-            return CallRefusal.Cancelled(entry.Function);
+            return CallRejection.Cancelled(entry.Function);
         }
         finally
         {
@@ -41,7 +41,7 @@ internal sealed partial class FunctionInvoker
         }
     }
 
-    private static InvocationResult? RefuseReplay(
+    private static InvocationResult? ValidateReplay(
         DeployedFunction function,
         HistoryEntry entry,
         Replay replay
@@ -52,7 +52,7 @@ internal sealed partial class FunctionInvoker
             && function.IsDirect
             && function.Manifest.FindHttp(entry.Cause.Method ?? "")?.Call == CallKind.Direct
                 ? "answers the HTTP request itself, which is not recorded"
-            : entry.Trigger.IsOfKey() && function.Manifest.ValueAtEvent
+            : entry.Trigger.IsKeyTrigger() && function.Manifest.ValueAtEvent
                 ? "has 'value: at_event', and the value at that time is not recorded"
             : RecordedTarget.LacksQuery(entry)
                 ? "reads the query string, which was not fully recorded"
@@ -63,10 +63,10 @@ internal sealed partial class FunctionInvoker
                     $"'{function.Address}' {why}. The invocation cannot be run again from the history."
                 )
             : replay.Preview is null ? null
-            : CommitPreview.Refuse(function);
+            : CommitPreview.Validate(function);
     }
 
-    private async ValueTask<InvocationResult> ReplayInTurnAsync(
+    private async ValueTask<InvocationResult> WaitAndReplayAsync(
         DeployedFunction function,
         HistoryEntry entry,
         Payload input,
@@ -76,12 +76,12 @@ internal sealed partial class FunctionInvoker
     {
         if (!await function.Gate.EnterAsync(ct))
         {
-            return CallRefusal.QueueFull(function);
+            return CallRejection.QueueFull(function);
         }
 
         try
         {
-            var again = _attempts.Again(function, entry, input, replay);
+            var again = _attempts.ForReplay(function, entry, input, replay);
             return await RunRoot(function, again, runner.Time.GetTimestamp(), ct);
         }
         finally

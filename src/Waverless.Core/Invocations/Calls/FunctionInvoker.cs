@@ -31,7 +31,7 @@ internal sealed partial class FunctionInvoker(
 ) : IFunctionInvoker
 {
     private readonly AttemptFactory _attempts = new(runner);
-    private readonly IdempotentCalls _once = new(runner.Commits, runner.Time);
+    private readonly IdempotentCalls _idempotency = new(runner.Commits, runner.Time);
     private volatile bool _isStopping;
 
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
@@ -74,13 +74,13 @@ internal sealed partial class FunctionInvoker(
             return new ValueTask<InvocationResult>(refused);
         }
 
-        if (router?.PlaceOf(function!, CallRoute.Of(request)) is { IsHere: false } place)
+        if (router?.PlaceOf(function!, CallRoute.Of(request)) is { IsLocal: false } place)
         {
             return ForwardAsync(router, place, function!, request, ct);
         }
 
         return router is not null && function!.UsesTransaction && request.Payload.Reader is null
-            ? FollowAsync(router, function, request, ct)
+            ? RunWithRedirectsAsync(router, function, request, ct)
             : Admit(function!, request, ct);
     }
 
@@ -115,7 +115,7 @@ internal sealed partial class FunctionInvoker(
             }
         }
 
-        return forwarded.Or(await Admit(function, request, ct));
+        return forwarded.Resolve(await Admit(function, request, ct));
     }
 
     private async ValueTask<InvocationResult> InvokeWhenReadyAsync(
@@ -125,13 +125,13 @@ internal sealed partial class FunctionInvoker(
     {
         try
         {
-            await ready.Use().OrCancelledAsync(ct);
+            await ready.EnsureOpen().OrCancelledAsync(ct);
         }
         catch (OperationCanceledException)
         {
             return ct.IsCancellationRequested
-                ? CallRefusal.Cancelled(request.Function)
-                : CallRefusal.Stopping(request.Function);
+                ? CallRejection.Cancelled(request.Function)
+                : CallRejection.Stopping(request.Function);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -166,7 +166,7 @@ internal sealed partial class FunctionInvoker(
         if (_isStopping && !isNested)
         {
             function = null;
-            return CallRefusal.Stopping(address);
+            return CallRejection.Stopping(address);
         }
 
         while (true)
@@ -174,7 +174,7 @@ internal sealed partial class FunctionInvoker(
             var snapshot = catalog.Current;
             if (!snapshot.TryFind(address.App, address.Function, out function))
             {
-                return CallRefusal.NotFound(snapshot, address);
+                return CallRejection.NotFound(snapshot, address);
             }
 
             if (function.App.TryEnter())
@@ -189,7 +189,7 @@ internal sealed partial class FunctionInvoker(
 
             if (!isNested)
             {
-                return CallRefusal.Stopping(address);
+                return CallRejection.Stopping(address);
             }
 
             function.App.EnterNested();
@@ -210,13 +210,13 @@ internal sealed partial class FunctionInvoker(
         if (ct.IsCancellationRequested)
         {
             function.App.Leave();
-            return new ValueTask<InvocationResult>(CallRefusal.Cancelled(function.Address));
+            return new ValueTask<InvocationResult>(CallRejection.Cancelled(function.Address));
         }
 
         if (!backlog.HasRoom(function.Address.App))
         {
             function.App.Leave();
-            return Refuse(
+            return Reject(
                 function,
                 InvocationStatus.Overloaded,
                 $"The backlog of '{function.Address.App}' is full; try again later."
@@ -273,7 +273,7 @@ internal sealed partial class FunctionInvoker(
         var cascade = request.WaitForCascade ? cascades.Begin() : null;
         try
         {
-            var result = await RunInTurnAsync(function, request, cascade, deadline, either, ct);
+            var result = await WaitAndRunAsync(function, request, cascade, deadline, either, ct);
             if (cascade is null)
             {
                 return result;
@@ -283,13 +283,13 @@ internal sealed partial class FunctionInvoker(
             // block other calls.
             cascade.RootEnded(failed: !result.IsCompleted);
             await cascades.WaitAsync(cascade, either.Token);
-            return result with { Cascade = cascade.Report() };
+            return result with { Cascade = cascade.CreateReport() };
         }
         catch (OperationCanceledException)
         {
             return ct.IsCancellationRequested
-                ? CallRefusal.Cancelled(function.Address)
-                : runner.Listeners.Refused(
+                ? CallRejection.Cancelled(function.Address)
+                : runner.Listeners.Rejected(
                     function,
                     InvocationResult.Fail(
                         InvocationStatus.TimedOut,
@@ -308,7 +308,7 @@ internal sealed partial class FunctionInvoker(
         }
     }
 
-    private async ValueTask<InvocationResult> RunInTurnAsync(
+    private async ValueTask<InvocationResult> WaitAndRunAsync(
         DeployedFunction function,
         InvocationRequest request,
         Cascade? cascade,
@@ -319,16 +319,16 @@ internal sealed partial class FunctionInvoker(
     {
         if (!await function.Gate.EnterAsync(either.Token))
         {
-            return runner.Listeners.Refused(function, CallRefusal.QueueFull(function));
+            return runner.Listeners.Rejected(function, CallRejection.QueueFull(function));
         }
 
         try
         {
             var bodyMax = function.Manifest.Limits.Body;
             var read = await PayloadReader.ReadAsync(request.Payload, bodyMax, either.Token);
-            if (read.Refusal is { } refusal)
+            if (read.Rejection is { } refusal)
             {
-                return runner.Listeners.Refused(function, refusal.Naming(function.Address));
+                return runner.Listeners.Rejected(function, refusal.WithFunction(function.Address));
             }
 
             var now = runner.Time.GetTimestamp();
@@ -354,14 +354,14 @@ internal sealed partial class FunctionInvoker(
         {
             var tooLarge = PayloadReader
                 .TooLarge(payload.Bytes.Length, function.Manifest.Limits.Body)
-                .Naming(function.Address);
-            return new ValueTask<InvocationResult>(runner.Listeners.Refused(function, tooLarge));
+                .WithFunction(function.Address);
+            return new ValueTask<InvocationResult>(runner.Listeners.Rejected(function, tooLarge));
         }
 
         var root = _attempts.Root(function, request, payload, cascade, deadline);
         return request.IdempotencyKey is null
             ? RunRoot(function, root, now, ct)
-            : RunOnceAsync(
+            : RunIdempotentAsync(
                 function,
                 IdempotencyRequest.Of(request, root.Home, payload),
                 root,
@@ -371,14 +371,14 @@ internal sealed partial class FunctionInvoker(
     }
 
     // A separate method, so that only calls with an idempotency key allocate the closure.
-    private ValueTask<InvocationResult> RunOnceAsync(
+    private ValueTask<InvocationResult> RunIdempotentAsync(
         DeployedFunction function,
         IdempotencyRequest request,
         Invocation root,
         Deadline deadline,
         CancellationToken ct
     ) =>
-        _once.RunAsync(
+        _idempotency.RunAsync(
             function,
             request,
             deadline,
@@ -405,11 +405,11 @@ internal sealed partial class FunctionInvoker(
         }
 
         return function.Statistics.IsShort && threads.TryEnterInline()
-            ? Inline(function, call, now)
-            : OnThreadAsync(function, call);
+            ? RunInline(function, call, now)
+            : RunOnThreadAsync(function, call);
     }
 
-    private ValueTask<InvocationResult> Inline(
+    private ValueTask<InvocationResult> RunInline(
         DeployedFunction function,
         in FunctionCall call,
         long now
@@ -425,7 +425,7 @@ internal sealed partial class FunctionInvoker(
         }
     }
 
-    private ValueTask<InvocationResult> OnThreadAsync(
+    private ValueTask<InvocationResult> RunOnThreadAsync(
         DeployedFunction function,
         in FunctionCall call
     )
@@ -438,18 +438,18 @@ internal sealed partial class FunctionInvoker(
         }
 
         function.Gate.EndThreadWait();
-        return Refuse(
+        return Reject(
             function,
             InvocationStatus.Overloaded,
             $"No thread is free for '{function.Address}'; try again later."
         );
     }
 
-    private ValueTask<InvocationResult> Refuse(
+    private ValueTask<InvocationResult> Reject(
         DeployedFunction function,
         InvocationStatus status,
         string why
-    ) => new(runner.Listeners.Refused(function, InvocationResult.Fail(status, why)));
+    ) => new(runner.Listeners.Rejected(function, InvocationResult.Fail(status, why)));
 
     private static ValueTask<InvocationResult> ResultOf(ValueTask<FunctionOutcome> running)
     {

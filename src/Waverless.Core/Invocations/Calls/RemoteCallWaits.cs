@@ -17,7 +17,7 @@ internal sealed class RemoteCallWaits(ulong bootId)
         var wait = new RemoteCallWait(waiter, function, node);
         for (var above = waiter; above is not null; above = above.Parent)
         {
-            above.Blocked = wait;
+            above.WaitReason = wait;
         }
 
         _waits.TryAdd(wait, 0);
@@ -36,7 +36,7 @@ internal sealed class RemoteCallWaits(ulong bootId)
         var above = hasTimedOut ? null : wait.Waiter;
         for (; above is not null; above = above.Parent)
         {
-            above.Blocked = above.Blocked == wait ? null : above.Blocked;
+            above.WaitReason = above.WaitReason == wait ? null : above.WaitReason;
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class RemoteCallWaits(ulong bootId)
     /// Traces a call from another node back to an invocation on this node. Returns the nearest
     /// local invocation in the call chain that is still waiting, or null if there is none.
     /// </summary>
-    public Invocation? FindBehind(in Caller caller)
+    public Invocation? FindLocalCaller(in Caller caller)
     {
         foreach (var above in caller.RemoteChain ?? [])
         {

@@ -52,7 +52,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             input,
             (callee, result) =>
             {
-                CallAnswer.ThrowIfNotCompleted(Context?.Address, callee, result);
+                CallResponse.ThrowIfNotCompleted(Context?.Address, callee, result);
                 return result;
             },
             ct
@@ -67,7 +67,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         string function,
         FunctionInput input,
         CancellationToken ct
-    ) => Call(function, input, (callee, result) => Successful(callee, result).Text, ct);
+    ) => Call(function, input, (callee, result) => EnsureSuccess(callee, result).Text, ct);
 
     /// <summary>Calls a function that returns bytes. Used by generated code.</summary>
     /// <param name="function">Address of the function, as <c>app/function</c>.</param>
@@ -78,7 +78,8 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         string function,
         FunctionInput input,
         CancellationToken ct
-    ) => Call(function, input, (callee, result) => Successful(callee, result).Body.ToArray(), ct);
+    ) =>
+        Call(function, input, (callee, result) => EnsureSuccess(callee, result).Body.ToArray(), ct);
 
     /// <summary>Calls a function that returns JSON. Used by generated code.</summary>
     /// <typeparam name="T">Type of the value that the function returns.</typeparam>
@@ -96,7 +97,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         Call(
             function,
             input,
-            (callee, result) => CallAnswer.Read(Context?.Address, callee, result, type)!,
+            (callee, result) => CallResponse.Read(Context?.Address, callee, result, type)!,
             ct
         );
 
@@ -111,9 +112,9 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         return new(RunAsync(callee, input, ct), result => read(callee, result));
     }
 
-    private InvocationResult Successful(FunctionAddress callee, InvocationResult result)
+    private InvocationResult EnsureSuccess(FunctionAddress callee, InvocationResult result)
     {
-        CallAnswer.ThrowIfFailed(Context?.Address, callee, result);
+        CallResponse.ThrowIfFailed(Context?.Address, callee, result);
         return result;
     }
 

@@ -48,13 +48,13 @@ internal static class FaultyRun
     /// Simulates a crash after the commit by replacing a successful result with an error. Keeps the
     /// result if the commit has completed an event, so that the event does not run again.
     /// </summary>
-    public static async ValueTask<FunctionOutcome> LoseAsync(
+    public static async ValueTask<FunctionOutcome> LoseResultAsync(
         ValueTask<FunctionOutcome> ending,
         Invocation call
     )
     {
         var outcome = await ending;
-        return outcome.Result.IsCompleted && !(call.IsOfEvent && outcome.CompletionCommitted)
+        return outcome.Result.IsCompleted && !(call.IsEventTriggered && outcome.CompletionCommitted)
             ? outcome with
             {
                 Result = Crashed(call),

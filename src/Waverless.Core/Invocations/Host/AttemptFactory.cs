@@ -13,7 +13,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     /// Maximum duration of a response that an app sends itself, such as an event stream or a
     /// WebSocket.
     /// </summary>
-    public static readonly TimeSpan ExchangeMax = TimeSpan.FromDays(1);
+    public static readonly TimeSpan ExchangeTimeout = TimeSpan.FromDays(1);
 
     public Invocation Root(
         DeployedFunction function,
@@ -36,12 +36,12 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Payload = payload,
             Deadline = request.Exchange is null
                 ? deadline
-                : Deadline.After(runner.Time, ExchangeMax),
+                : Deadline.After(runner.Time, ExchangeTimeout),
             Request = request,
-            AnswerBy = deadline,
+            ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
             Trace = TraceRef.From(trace),
-            IsFromOutside = request.Hops > 0 || IsFirstOfServer(request),
+            IsFromOutside = request.Hops > 0 || IsServerRootSpan(request),
         };
     }
 
@@ -72,12 +72,12 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             CalledBy = caller.Address,
             Parent = caller.Invocation,
             RemoteCallers = caller.RemoteChain,
-            SharesPlace = sharesPlace,
+            SharesSlot = sharesPlace,
             IsFromOutside = caller.Hops > 0,
         };
 
     /// <summary>Creates an invocation that replays an entry of the history.</summary>
-    public Invocation Again(
+    public Invocation ForReplay(
         DeployedFunction function,
         HistoryEntry entry,
         Payload input,
@@ -123,7 +123,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     /// Returns whether an invocation comes from an HTTP request for which the web server has created
     /// no span. The invocation's span is then the first one on this node.
     /// </summary>
-    private static bool IsFirstOfServer(InvocationRequest request) =>
+    private static bool IsServerRootSpan(InvocationRequest request) =>
         request.Trigger == TriggerKind.Http
         && (request.Trace is not null || Activity.Current is null);
 

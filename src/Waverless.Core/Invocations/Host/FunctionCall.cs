@@ -11,7 +11,7 @@ namespace Waverless.Invocations;
 /// <param name="Pending">Event that started the function. Null if there is none.</param>
 /// <param name="Cancellation">Cancelled when the caller disconnects or the node stops.</param>
 /// <param name="Rerun">State from earlier runs that had a conflict. Null for the first run.</param>
-/// <param name="Answer">
+/// <param name="ResultSlot">
 /// Record that receives the response. Null if the response is not recorded.
 /// </param>
 /// <param name="Claim">
@@ -23,7 +23,7 @@ internal readonly record struct FunctionCall(
     PendingEvent? Pending,
     CancellationToken Cancellation,
     Rerun? Rerun = null,
-    AnswerSlot? Answer = null,
+    ResultSlot? ResultSlot = null,
     EventClaim? Claim = null
 )
 {

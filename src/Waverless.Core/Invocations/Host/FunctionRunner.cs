@@ -85,7 +85,7 @@ internal sealed class FunctionRunner
     public required RetryPolicy Retries { get; init; }
 
     /// <summary>Clock for the delays before an attempt is repeated.</summary>
-    public required TimeProvider Pauses { get; init; }
+    public required TimeProvider DelayClock { get; init; }
 
     /// <summary>Receives the start and the end of every invocation.</summary>
     public InvocationListeners Listeners { get; }
@@ -158,7 +158,7 @@ internal sealed class FunctionRunner
     /// Runs a synchronous function again on the current guest thread, after its commit had a
     /// conflict.
     /// </summary>
-    public FunctionOutcome RerunHere(
+    public FunctionOutcome RerunInline(
         FunctionOutcome outcome,
         DeployedFunction function,
         in FunctionCall call
@@ -197,7 +197,7 @@ internal sealed class FunctionRunner
 
         if (_threads.IsGuestThread)
         {
-            return new ValueTask<FunctionOutcome>(RerunHere(outcome, function, call));
+            return new ValueTask<FunctionOutcome>(RerunInline(outcome, function, call));
         }
 
         // The retry of a synchronous function may block, so it must run on the GuestThreads pool. If
@@ -235,7 +235,7 @@ internal sealed class FunctionRunner
         long now
     )
     {
-        call.Invocation.Began = now;
+        call.Invocation.StartTimestamp = now;
         var around = Activity.Current;
         var isCold = Listeners.Began(function, call, out var activity);
         call.Invocation.Window?.Restart();
@@ -275,7 +275,7 @@ internal sealed class FunctionRunner
 
         if (fault == InvocationFault.CrashAfterCommit)
         {
-            ended = FaultyRun.LoseAsync(ended, call.Invocation);
+            ended = FaultyRun.LoseResultAsync(ended, call.Invocation);
         }
 
         if (activity is not null)
@@ -352,7 +352,7 @@ internal sealed class FunctionRunner
 
     private static void End(InvocationHost host, in FunctionOutcome outcome)
     {
-        host.TellEnd(outcome);
+        host.NotifyEnded(outcome);
         var mayBeHeld = host.Function.App.Loaded.Traits.Kind == InstanceKind.Managed;
         host.Close();
         if (!mayBeHeld)
@@ -383,7 +383,7 @@ internal sealed class GuestRerun(
     {
         try
         {
-            TrySetResult(runner.RerunHere(first, function, call));
+            TrySetResult(runner.RerunInline(first, function, call));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

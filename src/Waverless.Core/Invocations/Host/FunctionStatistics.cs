@@ -50,14 +50,14 @@ internal sealed class FunctionStatistics(TimeProvider time)
     /// <summary>Records the end of an invocation.</summary>
     public void Ended(in InvocationEnd end)
     {
-        Ran(end.Ticks);
+        RecordRun(end.Ticks);
         if (end.HasWaited)
         {
-            Blocked();
+            RecordBlocked();
         }
     }
 
-    public void Ran(long ticks)
+    public void RecordRun(long ticks)
     {
         if (_penalty > 0)
         {
@@ -81,5 +81,5 @@ internal sealed class FunctionStatistics(TimeProvider time)
         }
     }
 
-    private void Blocked() => _penalty = BlockedPenalty;
+    private void RecordBlocked() => _penalty = BlockedPenalty;
 }

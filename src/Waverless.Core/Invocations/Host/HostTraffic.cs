@@ -20,13 +20,13 @@ internal struct HostTraffic
     /// Whether the value can be sent to another node along with the triggering event. Such a read
     /// does not count as a round trip if it is the invocation's first store access.
     /// </param>
-    public void Read(int bytes, bool mayTravel)
+    public void RecordRead(int bytes, bool mayTravel)
     {
         RoundTrips += mayTravel && RoundTrips == 0 && BytesRead == 0 ? 0 : 1;
         BytesRead += bytes;
     }
 
-    public void Read(KvPage page)
+    public void RecordRead(KvPage page)
     {
         RoundTrips++;
         foreach (var entry in page.Entries)
@@ -35,7 +35,7 @@ internal struct HostTraffic
         }
     }
 
-    public void Wrote(Commit commit)
+    public void RecordWrite(Commit commit)
     {
         RoundTrips++;
         BytesWritten += commit.EncodedBytes - Commit.HeaderBytes;

@@ -14,7 +14,7 @@ internal sealed partial class InvocationHost
     public async ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct)
     {
         var function = Function;
-        Demand(function, key.Span, KeyOperations.Get);
+        DemandAccess(function, key.Span, KeyOperations.Get);
         var (partition, local) = runner.Commits.Locate(function.Address.App, key);
         if (!_isAtomic)
         {
@@ -30,7 +30,7 @@ internal sealed partial class InvocationHost
                     : await Blobs.OpenReadAsync(partition, local, ct);
             if (reader is not null)
             {
-                _ownKey.Read(key.Span, reader.Number);
+                _ownKey.RecordRead(key.Span, reader.Number);
                 _blobReaders.Add(reader);
             }
 
@@ -38,26 +38,26 @@ internal sealed partial class InvocationHost
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
     }
 
     public async ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct)
     {
         var function = Function;
-        Demand(function, key.Span, KeyOperations.Set);
+        DemandAccess(function, key.Span, KeyOperations.Set);
         if (key.Span.StartsWith("@"u8))
         {
-            Demand(CapabilityCheck.Denied(KvRefusal.OtherApp(key.Span, function)));
+            DemandAccess(CapabilityCheck.Denied(KvRejection.OtherApp(key.Span, function)));
         }
 
-        DemandEffects("writes a blob");
+        ThrowIfDryRun("writes a blob");
         var partition = runner.Commits.PartitionOf(function.Address.App, key.Span);
         if (_isAtomic && partition != Call.Home)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
-                KvRefusal.CrossPartition(Call.Home, partition).Reason!
+                KvRejection.CrossPartition(Call.Home, partition).Reason!
             );
         }
 
@@ -74,7 +74,7 @@ internal sealed partial class InvocationHost
         CancellationToken ct
     )
     {
-        var transaction = Begun(function);
+        var transaction = EnsureTransaction(function);
         var value = new ArrayBufferWriter<byte>();
         var read = await transaction.GetAsync(key, value, ct);
         if (!read.Found)
@@ -83,7 +83,7 @@ internal sealed partial class InvocationHost
         }
 
         return await Blobs.OpenReadAsync(Call.Home, key, read, value.WrittenMemory, ct)
-            ?? throw transaction.MeetConflict();
+            ?? throw transaction.MarkConflicted();
     }
 
     /// <summary>

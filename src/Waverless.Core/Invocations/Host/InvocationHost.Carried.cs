@@ -13,16 +13,16 @@ internal sealed partial class InvocationHost
     /// </summary>
     private CarriedValue? Carried => _call.Claim?.Value;
 
-    private void Note(KvKey key, in KvRead read, long began)
+    private void RecordRead(KvKey key, in KvRead read, long began)
     {
-        runner.Commits.Metrics.Got(Call.Address.App, began, read.Length);
+        runner.Commits.Metrics.RecordGet(Call.Address.App, began, read.Length);
 
         // A small value of the triggering key is sent with the event. The traffic statistics
         // therefore count no round trip for this read when they estimate the cost of running on
         // another node.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
-        _traffic.Read(read.Length, travels && read.Length <= CarriedValue.BytesMax);
-        _ownKey.Read(key.Span, read.Number);
+        _traffic.RecordRead(read.Length, travels && read.Length <= CarriedValue.BytesMax);
+        _ownKey.RecordRead(key.Span, read.Number);
     }
 
     /// <summary>

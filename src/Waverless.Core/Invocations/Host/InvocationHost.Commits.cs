@@ -11,12 +11,12 @@ internal sealed partial class InvocationHost
     {
         ArgumentNullException.ThrowIfNull(batch);
         var function = Function;
-        var reachesOther = Demand(function, batch.Commit);
+        var reachesOther = DemandAccess(function, batch.Commit);
         var buffered = _transaction?.Writes.Messages.Count ?? 0;
-        OutgoingMessages.Demand(runner.Commits.Catalog, function, batch, buffered);
+        OutgoingMessages.Validate(runner.Commits.Catalog, function, batch, buffered);
         if (_isAtomic)
         {
-            return BufferAsync(Begun(function), batch, ct);
+            return BufferAsync(EnsureTransaction(function), batch, ct);
         }
 
         return _isEarly && MayLeaveHome(function, batch, reachesOther)
@@ -58,16 +58,16 @@ internal sealed partial class InvocationHost
                 is { } refused
         )
         {
-            return new ValueTask<CommitResult>(Admitted(refused, commit, conditions));
+            return new ValueTask<CommitResult>(ProcessResult(refused, commit, conditions));
         }
 
-        _traffic.Wrote(commit);
+        _traffic.RecordWrite(commit);
         PartitionId? home = batch.Timers is { Count: > 0 } ? Call.Home : null;
         ValueTask<CommitResult> committing;
         try
         {
             var origin = Origin(function) with { Messages = batch.Messages, Timers = batch.Timers };
-            local.GuestThreads = runner.Waiter.Own;
+            local.GuestThreads = runner.Waiter.CurrentPool;
             committing = MayContinueEarly(function, batch, reachesOther)
                 ? CommitEarly(app, home, local, origin, ct)
                 : runner.Commits.CommitAsync(app, home, local, origin, ct);
@@ -75,7 +75,7 @@ internal sealed partial class InvocationHost
         catch (StorageException failure)
         {
             commit.ResetTo(mark);
-            throw Refused(failure);
+            throw ToException(failure);
         }
 
         if (!committing.IsCompletedSuccessfully)
@@ -84,7 +84,7 @@ internal sealed partial class InvocationHost
         }
 
         commit.ResetTo(mark);
-        return new ValueTask<CommitResult>(Admitted(committing.Result, commit, conditions));
+        return new ValueTask<CommitResult>(ProcessResult(committing.Result, commit, conditions));
     }
 
     /// <summary>Returns whether the function may continue before its commit is durable.</summary>
@@ -109,7 +109,7 @@ internal sealed partial class InvocationHost
         var early = new EarlyResult();
         var copy = new Commit { Early = early, Ownership = _call.Lane!.Inbox.Ownership };
         copy.Append(commit);
-        return early.OrEndOf(runner.Commits.CommitAsync(app, home, copy, origin, ct));
+        return early.WaitAsync(runner.Commits.CommitAsync(app, home, copy, origin, ct));
     }
 
     private async ValueTask<CommitResult> CommitLaterAsync(
@@ -126,14 +126,14 @@ internal sealed partial class InvocationHost
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
         finally
         {
             commit.ResetTo(mark);
         }
 
-        return Admitted(result, commit, conditions);
+        return ProcessResult(result, commit, conditions);
     }
 
     private async ValueTask<CommitResult> BufferAsync(
@@ -144,7 +144,7 @@ internal sealed partial class InvocationHost
     {
         try
         {
-            var (failed, writes) = await transaction.DecideAsync(batch.Commit, ct);
+            var (failed, writes) = await transaction.EvaluateAsync(batch.Commit, ct);
             if (failed >= 0)
             {
                 return CommitResult.ConditionFailed(failed);
@@ -155,7 +155,7 @@ internal sealed partial class InvocationHost
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed partial class InvocationHost
         {
             if (runner.Commits.AddTimers(Function.Address.App, batch.Timers, writes) is { } refused)
             {
-                return Admitted(refused, writes, conditions: 0);
+                return ProcessResult(refused, writes, conditions: 0);
             }
 
             transaction.Writes.Add(writes, batch.Messages);
@@ -179,11 +179,11 @@ internal sealed partial class InvocationHost
         }
     }
 
-    private CommitResult Admitted(in CommitResult result, Commit commit, int conditions)
+    private CommitResult ProcessResult(in CommitResult result, Commit commit, int conditions)
     {
         if (result.IsCommitted)
         {
-            _ownKey.Committed(commit, result.Revision.Number);
+            _ownKey.RecordCommit(commit, result.Revision.Number);
         }
         else if (result.Status == CommitStatus.ConditionFailed)
         {
@@ -204,7 +204,7 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>Options for reads outside of a transaction.</summary>
-    private ReadOptions ReadsOf(PartitionId partition) =>
+    private ReadOptions ReadOptionsFor(PartitionId partition) =>
         new() { IncludesUnconfirmed = _isEarly && partition == Call.Home };
 
     /// <summary>
@@ -224,7 +224,7 @@ internal sealed partial class InvocationHost
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
     }
 

@@ -16,10 +16,12 @@ internal sealed partial class InvocationHost
             result = result with { Error = WithoutSecrets(error) };
         }
 
-        return _shared is { } shared ? FinishSharedAsync(shared, result) : FinishAloneAsync(result);
+        return _shared is { } shared
+            ? FinishSharedAsync(shared, result)
+            : FinishUnsharedAsync(result);
     }
 
-    private ValueTask<FunctionOutcome> FinishAloneAsync(InvocationResult result)
+    private ValueTask<FunctionOutcome> FinishUnsharedAsync(InvocationResult result)
     {
         if (_transaction is { IsConflicted: true } && MayRunAgain(result.Status))
         {
@@ -29,11 +31,11 @@ internal sealed partial class InvocationHost
 
         if (_isAtomic && result.IsCompleted && HasToCommit())
         {
-            return CommitAtomicAsync(Begun(Function), result);
+            return CommitAtomicAsync(EnsureTransaction(Function), result);
         }
 
         _locks.ReleaseAll();
-        var named = result.IsCompleted ? result : result.Naming(Call.Address);
+        var named = result.IsCompleted ? result : result.WithFunction(Call.Address);
         return new ValueTask<FunctionOutcome>(new FunctionOutcome(named, false));
     }
 
@@ -41,10 +43,10 @@ internal sealed partial class InvocationHost
     /// Reports the end of the invocation to metrics, traces and the history. Call
     /// <see cref="Close"/> afterwards.
     /// </summary>
-    public void TellEnd(in FunctionOutcome outcome)
+    public void NotifyEnded(in FunctionOutcome outcome)
     {
         var now = runner.Time.GetTimestamp();
-        var ticks = now - Call.Began;
+        var ticks = now - Call.StartTimestamp;
         var end = new InvocationEnd(in outcome)
         {
             Function = Function,
@@ -76,7 +78,7 @@ internal sealed partial class InvocationHost
         InvocationResult result
     )
     {
-        Failpoints.Pass(Failpoint.AtomicRan);
+        Failpoints.Hit(Failpoint.AtomicRan);
         var removedIn = default(PartitionId?);
         try
         {
@@ -88,19 +90,19 @@ internal sealed partial class InvocationHost
             ThrowIfLockLost();
             if (Call.Replay?.Preview is { } preview)
             {
-                preview.Take(transaction.Writes.Complete(), transaction.Writes.Messages);
+                preview.Record(transaction.Writes.Complete(), transaction.Writes.Messages);
                 return new FunctionOutcome(result, false);
             }
 
             var commit = await transaction.CompleteAsync(CancellationToken.None);
-            _traffic.Wrote(commit);
+            _traffic.RecordWrite(commit);
             var reads = commit.ConditionCount;
             AppendClaims(commit);
             var claims = commit.ConditionCount;
             Call.Idempotency?.AddTo(commit, result, runner.Commits.Limits);
             var own = commit.ConditionCount;
             Append(commit, result);
-            commit.GuestThreads = runner.Waiter.Own;
+            commit.GuestThreads = runner.Waiter.CurrentPool;
             commit.Transaction = _shared;
             var committed = await runner.Commits.CommitAsync(
                 Function.Address.App,
@@ -112,7 +114,7 @@ internal sealed partial class InvocationHost
                 },
                 CancellationToken.None
             );
-            Failpoints.Pass(Failpoint.AtomicCommitted);
+            Failpoints.Hit(Failpoint.AtomicCommitted);
             removedIn = committed.IsCommitted ? Call.Home : default(PartitionId?);
             return OutcomeOf(committed, reads, claims, own, result);
         }
@@ -145,7 +147,7 @@ internal sealed partial class InvocationHost
 
         foreach (var item in Call.Window?.Pending ?? [pending])
         {
-            if (item.IsDoubtful)
+            if (item.MayHaveDuplicate)
             {
                 commit.RequireEvent(lane.Utf8Function, item.State, item.Position);
             }
@@ -157,7 +159,7 @@ internal sealed partial class InvocationHost
     /// are not committed. A single event counts as completed. A batch fails, because the other run
     /// may have completed only some of the events. They are then retried one by one.
     /// </summary>
-    private FunctionOutcome EndedBefore() =>
+    private FunctionOutcome AlreadyCompleted() =>
         Call.Window is null || _call.Claim is not null
             ? new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true)
             : Failed(
@@ -177,7 +179,7 @@ internal sealed partial class InvocationHost
             _calls?.AppendRemovals(commit);
         }
 
-        if (_call.Answer is { } answer && answer.Partition == Call.Home)
+        if (_call.ResultSlot is { } answer && answer.Partition == Call.Home)
         {
             answer.AppendTo(commit, result);
         }
@@ -200,7 +202,7 @@ internal sealed partial class InvocationHost
         switch (committed.Status)
         {
             case CommitStatus.Committed:
-                if (_call.Answer is { } answer && answer.Partition == Call.Home)
+                if (_call.ResultSlot is { } answer && answer.Partition == Call.Home)
                 {
                     answer.IsRecorded = true;
                 }
@@ -209,7 +211,7 @@ internal sealed partial class InvocationHost
             case CommitStatus.ConditionFailed when committed.FailedCondition < reads:
                 return Conflicted();
             case CommitStatus.ConditionFailed when committed.FailedCondition < claims:
-                return EndedBefore();
+                return AlreadyCompleted();
             case CommitStatus.ConditionFailed when committed.FailedCondition >= own:
                 var lost = LockLost();
                 return Failed(lost.Status, lost.Message);
@@ -229,7 +231,7 @@ internal sealed partial class InvocationHost
     }
 
     private bool MustWaitForTurn =>
-        !runner.Turns.AreFree && _call.Rerun?.Turn is not { IsHeld: true };
+        !runner.Turns.IsEmpty && _call.Rerun?.Turn is not { IsHeld: true };
 
     /// <summary>
     /// Waits if another invocation has the exclusive right to commit in the partition. Returns null, or the
@@ -242,10 +244,10 @@ internal sealed partial class InvocationHost
             return null;
         }
 
-        using var bound = WaitBound.Of(_call, runner.Time);
+        using var bound = WaitCancellation.Of(_call, runner.Time);
         try
         {
-            await runner.Turns.PassAsync(Call.Home, bound.Token);
+            await runner.Turns.WaitUntilFreeAsync(Call.Home, bound.Token);
             return null;
         }
         catch (OperationCanceledException)
@@ -268,12 +270,12 @@ internal sealed partial class InvocationHost
 
     private FunctionOutcome Conflicted(string why) =>
         new(
-            InvocationResult.Fail(InvocationStatus.Conflict, why).Naming(Call.Address),
+            InvocationResult.Fail(InvocationStatus.Conflict, why).WithFunction(Call.Address),
             false,
             IsConflict: true,
             Calls: _calls
         );
 
     private FunctionOutcome Failed(InvocationStatus status, string message) =>
-        new(InvocationResult.Fail(status, message).Naming(Call.Address), false);
+        new(InvocationResult.Fail(status, message).WithFunction(Call.Address), false);
 }

@@ -26,7 +26,7 @@ internal sealed partial class InvocationHost
         // allocating a lock object for each invocation.
         lock (_blobReaders)
         {
-            Keep(level, message);
+            AddToHistory(level, message);
             if (!logger.IsEnabled(level) || _loggedChars >= LogCharsMax)
             {
                 return;
@@ -35,7 +35,7 @@ internal sealed partial class InvocationHost
             _loggedChars += text.Length;
         }
 
-        if (_around is null || Activity.Current is not null)
+        if (_ambientActivity is null || Activity.Current is not null)
         {
             Write(logger, level, text);
             return;
@@ -43,7 +43,7 @@ internal sealed partial class InvocationHost
 
         // Log lines from a worker process arrive on a thread that has no tracing activity. Set the
         // invocation's activity temporarily, so that the log entry is linked to the trace.
-        Activity.Current = _around;
+        Activity.Current = _ambientActivity;
         Write(logger, level, text);
         Activity.Current = null;
     }
@@ -65,7 +65,7 @@ internal sealed partial class InvocationHost
     /// <summary>
     /// Adds a log line to the invocation history, regardless of the host's log levels.
     /// </summary>
-    private void Keep(LogLevel level, string message)
+    private void AddToHistory(LogLevel level, string message)
     {
         if (
             runner.History is null

@@ -23,7 +23,7 @@ internal sealed partial class InvocationHost
         var places = new List<(KvKey Key, PartitionId Partition, KvKey Local)>(keys.Count);
         foreach (var key in keys)
         {
-            Demand(function, key.Span, KeyOperations.Get);
+            DemandAccess(function, key.Span, KeyOperations.Get);
             var (partition, local) = commits.Locate(app, key);
             places.Add((key, partition, local));
         }
@@ -34,18 +34,18 @@ internal sealed partial class InvocationHost
         {
             var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
             var found = new KvPage([.. entries.OfType<KvEntry>()], null);
-            commits.Metrics.Scanned(app, began, found);
-            _traffic.Read(found);
+            commits.Metrics.RecordScan(app, began, found);
+            _traffic.RecordRead(found);
             foreach (var entry in found.Entries)
             {
-                _ownKey.Read(entry.Key.Span, entry.Number);
+                _ownKey.RecordRead(entry.Key.Span, entry.Number);
             }
 
             return entries;
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
     }
 }

@@ -22,7 +22,7 @@ internal sealed partial class InvocationHost : ITransactionHost
         || _call.Lane is not null
         || _call.Claim is not null
         || !_locks.IsEmpty
-        || (_call.Answer is { } answer && answer.Partition == Call.Home);
+        || (_call.ResultSlot is { } answer && answer.Partition == Call.Home);
 
     public void DemandTransaction()
     {
@@ -79,7 +79,7 @@ internal sealed partial class InvocationHost : ITransactionHost
                 || Call.Replay?.Preview is not null
             )
             {
-                return await FinishAloneAsync(result);
+                return await FinishUnsharedAsync(result);
             }
 
             var hasChanges = await shared.CompleteAsync();
@@ -87,7 +87,7 @@ internal sealed partial class InvocationHost : ITransactionHost
             {
                 if (HasToCommit() || (hasChanges && IsBoundToPartition))
                 {
-                    return await CommitAtomicAsync(Begun(Function), result);
+                    return await CommitAtomicAsync(EnsureTransaction(Function), result);
                 }
 
                 await shared.CommitAsync();
@@ -95,12 +95,12 @@ internal sealed partial class InvocationHost : ITransactionHost
 
             return shared.Failure is { } failure
                 ? Rejected(failure)
-                : await FinishAloneAsync(result);
+                : await FinishUnsharedAsync(result);
         }
         finally
         {
-            var released = ReleaseAsync(shared.Idle, _release!);
-            if (shared.Idle.IsCompleted)
+            var released = ReleaseAsync(shared.WhenIdle, _release!);
+            if (shared.WhenIdle.IsCompleted)
             {
                 await released;
             }

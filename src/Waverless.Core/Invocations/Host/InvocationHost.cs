@@ -31,12 +31,12 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     private bool _hasWaited;
 
     // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
-    private int _begun;
+    private int _currentEvent;
     private TraceRef _trace;
     private Activity? _activity;
 
     // Tracing activity that is made current while a log line is written, if the thread has none.
-    private Activity? _around;
+    private Activity? _ambientActivity;
 
     public FunctionRunner Runner => runner;
 
@@ -44,14 +44,14 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
 
     public Invocation Call => _call.Invocation;
 
-    private long TicksSinceBegin => runner.Time.GetTimestamp() - Call.Began;
+    private long TicksSinceBegin => runner.Time.GetTimestamp() - Call.StartTimestamp;
 
     private long MicrosSinceBegin => (long)runner.MicrosOf(TicksSinceBegin);
 
-    public void TakeTurns()
+    public void Yield()
     {
-        Call.Request?.QuickCaller?.Follow();
-        runner.Waiter.TakeTurns();
+        Call.Request?.QuickCaller?.StartMonitoring();
+        runner.Waiter.Yield();
     }
 
     public void InstanceReady()
@@ -69,12 +69,12 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         _call = call;
         _isEarly = call.RunsEarly;
         _activity = activity;
-        _around = activity ?? Activity.Current;
+        _ambientActivity = activity ?? Activity.Current;
         _trace = activity is null
             ? runner.History?.TraceOf(call.Invocation) ?? call.Invocation.Trace
             : TraceRef.From(activity.Context);
         _ownKey = new TriggerKey(call.Invocation.Event, call.Invocation.EventId);
-        _begun = EventWindow.Common;
+        _currentEvent = EventWindow.AllEvents;
         _progress = null;
         _loggedChars = 0;
         var isAtomic = function.Commit == CommitMode.Atomic;
@@ -98,20 +98,20 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         _lines?.Clear();
         _secrets = null;
         _activity = null;
-        _around = null;
+        _ambientActivity = null;
         _call = default;
     }
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
     {
         var function = Function;
-        Demand(function, key.Span, KeyOperations.Get);
+        DemandAccess(function, key.Span, KeyOperations.Get);
         var commits = runner.Commits;
         var began = commits.Metrics.Begin();
         var (partition, local) = commits.Locate(function.Address.App, key);
         if (_isAtomic && partition == Call.Home)
         {
-            return GetLaterAsync(Begun(function).GetAsync(local, into, ct), key, began);
+            return GetLaterAsync(EnsureTransaction(function).GetAsync(local, into, ct), key, began);
         }
 
         ValueTask<KvRead> reading;
@@ -119,11 +119,11 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         {
             reading = TakeCarried(partition, local, into) is { } carried
                 ? new ValueTask<KvRead>(carried)
-                : commits.Engine.GetAsync(partition, local, ReadsOf(partition), into, ct);
+                : commits.Engine.GetAsync(partition, local, ReadOptionsFor(partition), into, ct);
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
 
         if (!reading.IsCompletedSuccessfully)
@@ -132,20 +132,20 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         }
 
         var read = reading.Result;
-        Note(key, read, began);
+        RecordRead(key, read, began);
         return new ValueTask<KvRead>(read);
     }
 
     public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
         var function = Function;
-        Demand(function.Capabilities.CheckScan(range.From.Span, range.To.Span));
+        DemandAccess(function.Capabilities.CheckScan(range.From.Span, range.To.Span));
         Carried?.Drop();
 
         var began = runner.Commits.Metrics.Begin();
         var scan = new QualifiedScan(runner.Commits, Call.Home, range);
         var isOfHome = scan.Partition == Call.Home;
-        var transaction = _isAtomic && isOfHome ? Begun(function) : null;
+        var transaction = _isAtomic && isOfHome ? EnsureTransaction(function) : null;
         KvPage page;
         try
         {
@@ -153,18 +153,18 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
                 ? await runner.Commits.Engine.ScanAsync(
                     scan.Partition,
                     scan.Range,
-                    ReadsOf(scan.Partition),
+                    ReadOptionsFor(scan.Partition),
                     ct
                 )
                 : await transaction.ScanAsync(scan.Range, ct);
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
 
-        _traffic.Read(page);
-        runner.Commits.Metrics.Scanned(function.Address.App, began, page);
+        _traffic.RecordRead(page);
+        runner.Commits.Metrics.RecordScan(function.Address.App, began, page);
         page = scan.Qualify(page);
         var entries = page.Entries.Where(entry => MayRead(function, entry)).ToList();
         return transaction?.Writes.Merge(entries, range, page.Next)
@@ -175,7 +175,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     {
         var function = Function;
         var needed = mode == LockMode.Write ? KeyOperations.Set : KeyOperations.Get;
-        Demand(function, key.Span, needed);
+        DemandAccess(function, key.Span, needed);
         var (partition, local) = runner.Commits.Locate(function.Address.App, key);
         if (_isAtomic && partition != Call.Home)
         {
@@ -186,7 +186,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
             );
         }
 
-        DemandEffects("takes a lock");
+        ThrowIfDryRun("takes a lock");
         Carried?.Drop();
         var name = new LockName(partition, new KvKey(local.Span.ToArray()));
         return _locks.AcquireAsync(name, mode, _call, ct);
@@ -201,8 +201,8 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         CancellationToken ct
     )
     {
-        DemandEffects("calls another function");
-        Function.Profile?.SetOff(
+        ThrowIfDryRun("calls another function");
+        Function.Profile?.RecordTrigger(
             FrozenHash.Of(function.App, function.Function),
             FrozenHash.Of(function.App),
             MicrosSinceBegin
@@ -260,16 +260,16 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         try
         {
             var read = await reading;
-            Note(key, read, began);
+            RecordRead(key, read, began);
             return read;
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
     }
 
-    private static InvocationRefusedException Refused(StorageException failure) =>
+    private static InvocationRefusedException ToException(StorageException failure) =>
         new(
             failure.Error == StorageError.Unavailable
                 ? InvocationStatus.Unavailable
@@ -290,7 +290,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     /// Returns the transaction. Creates it at the first read or write, because some invocations do
     /// not need one.
     /// </summary>
-    private Transaction Begun(DeployedFunction function) =>
+    private Transaction EnsureTransaction(DeployedFunction function) =>
         _transaction ??= new Transaction(runner.Commits, _call, function.Manifest.Isolation);
 
     private CommitOrigin Origin(DeployedFunction function) =>
@@ -323,7 +323,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     /// <summary>
     /// Throws if the invocation is a dry run. Called before an operation that cannot be undone.
     /// </summary>
-    private void DemandEffects(string what)
+    private void ThrowIfDryRun(string what)
     {
         if (Call.Replay?.Preview is not null)
         {
@@ -335,7 +335,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     /// Throws if the manifest does not allow an operation. Returns whether the commit contains keys
     /// of another app.
     /// </summary>
-    private bool Demand(DeployedFunction function, Commit commit)
+    private bool DemandAccess(DeployedFunction function, Commit commit)
     {
         var reachesOther = false;
         var reader = commit.Read();
@@ -352,8 +352,8 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
                 CommitTag.Delete or CommitTag.DeleteIfRevision => KeyOperations.Delete,
                 _ => KeyOperations.Get,
             };
-            Demand(function, operation.Key, needed);
-            if (!SharedWrites.IsOfOther(operation.Key))
+            DemandAccess(function, operation.Key, needed);
+            if (!SharedWrites.IsOtherAppKey(operation.Key))
             {
                 continue;
             }
@@ -361,27 +361,31 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
             reachesOther = true;
             if (_isAtomic)
             {
-                var why = SharedWrites.Refusal(runner.Commits, Call, operation.Key);
-                Demand(CapabilityCheck.Denied(why));
+                var why = SharedWrites.RejectionReason(runner.Commits, Call, operation.Key);
+                DemandAccess(CapabilityCheck.Denied(why));
             }
         }
 
         return reachesOther;
     }
 
-    private void Demand(DeployedFunction function, ReadOnlySpan<byte> key, KeyOperations operation)
+    private void DemandAccess(
+        DeployedFunction function,
+        ReadOnlySpan<byte> key,
+        KeyOperations operation
+    )
     {
-        if (Call.Window is { } window && window.Current != _begun)
+        if (Call.Window is { } window && window.Current != _currentEvent)
         {
-            _begun = window.Current;
-            var begun = window.Pending[_begun];
+            _currentEvent = window.Current;
+            var begun = window.Pending[_currentEvent];
             _ownKey = new TriggerKey(begun.Record, begun.Id);
         }
 
-        Demand(function.Capabilities.Check(key, operation, _ownKey.Key.Span));
+        DemandAccess(function.Capabilities.Check(key, operation, _ownKey.Key.Span));
     }
 
-    private static void Demand(in CapabilityCheck check)
+    private static void DemandAccess(in CapabilityCheck check)
     {
         if (!check.Allowed)
         {

@@ -34,9 +34,9 @@ internal sealed class InvocationListeners(
     /// <summary>
     /// Records a call that was refused before it started. Returns the given result.
     /// </summary>
-    public InvocationResult Refused(DeployedFunction function, in InvocationResult answer)
+    public InvocationResult Rejected(DeployedFunction function, in InvocationResult answer)
     {
-        metrics.Refused(function, answer.Status);
+        metrics.Rejected(function, answer.Status);
         return answer;
     }
 
@@ -56,7 +56,7 @@ internal sealed class InvocationListeners(
         }
 
         observer?.Began(call.Invocation);
-        var isCold = warming.Began(function);
+        var isCold = warming.OnStarted(function);
         activity = spans.Begin(call.Invocation, isCold);
         return isCold;
     }
@@ -70,7 +70,7 @@ internal sealed class InvocationListeners(
     {
         observer?.Ended(end);
         end.Function.Statistics.Ended(end);
-        warming.Characters.Ended(end);
+        warming.Statistics.RecordRun(end);
         if (!end.IsConflict)
         {
             metrics.Ended(end);

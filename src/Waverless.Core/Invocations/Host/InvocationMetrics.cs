@@ -17,7 +17,7 @@ internal sealed class InvocationMetrics
     private readonly Histogram<double> _coldStart;
     private readonly Histogram<double> _lag;
     private readonly Counter<long> _ended;
-    private readonly Counter<long> _refused;
+    private readonly Counter<long> _rejected;
     private readonly double _secondsPerTick;
 
     public InvocationMetrics(IMeterFactory meters, TimeProvider time, MetricLabels labels)
@@ -38,7 +38,7 @@ internal sealed class InvocationMetrics
             "{invocation}",
             "Invocations that have ended."
         );
-        _refused = _meter.CreateCounter<long>(
+        _rejected = _meter.CreateCounter<long>(
             WaverlessTelemetry.InvocationsRefused,
             "{invocation}",
             "Calls that were rejected before they started."
@@ -66,19 +66,19 @@ internal sealed class InvocationMetrics
     {
         _meter.CreateObservableGauge(
             WaverlessTelemetry.InvocationsActive,
-            () => OfApps(catalog, app => app.Admitted.Active),
+            () => MeasurePerApp(catalog, app => app.Admitted.Active),
             "{invocation}",
             "Running invocations."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.InvocationsQueued,
-            () => OfApps(catalog, app => app.Admitted.Waiting),
+            () => MeasurePerApp(catalog, app => app.Admitted.Waiting),
             "{invocation}",
             "Invocations that are waiting to start."
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.InstancesActive,
-            () => OfApps(catalog, app => app.ActiveInstances),
+            () => MeasurePerApp(catalog, app => app.ActiveInstances),
             "{instance}",
             "Instances that are running an invocation."
         );
@@ -146,15 +146,15 @@ internal sealed class InvocationMetrics
     }
 
     /// <summary>Counts a call that was rejected before it started.</summary>
-    public void Refused(DeployedFunction function, InvocationStatus reason)
+    public void Rejected(DeployedFunction function, InvocationStatus reason)
     {
-        if (!_refused.Enabled)
+        if (!_rejected.Enabled)
         {
             return;
         }
 
         var labels = LabelsOf(function);
-        _refused.Add(
+        _rejected.Add(
             1,
             new KeyValuePair<string, object?>("app", labels.App),
             new KeyValuePair<string, object?>("function", labels.Function),
@@ -165,7 +165,7 @@ internal sealed class InvocationMetrics
     private FunctionLabels LabelsOf(DeployedFunction function) =>
         function.Labels ??= _labels.Function(function.Address);
 
-    private IEnumerable<Measurement<long>> OfApps(
+    private IEnumerable<Measurement<long>> MeasurePerApp(
         AppCatalog catalog,
         Func<DeployedApp, long> count
     ) =>

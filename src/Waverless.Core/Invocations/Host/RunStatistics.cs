@@ -6,7 +6,7 @@ namespace Waverless.Invocations;
 
 /// <summary>
 /// In-memory statistics of this node's finished invocations, by function and time step. The next
-/// invocation, read or call to <see cref="Look"/> closes an elapsed time step. Thread-safe.
+/// invocation, read or call to <see cref="Tick"/> closes an elapsed time step. Thread-safe.
 /// </summary>
 internal sealed class RunStatistics
 {
@@ -17,7 +17,7 @@ internal sealed class RunStatistics
     private readonly ConcurrentDictionary<FunctionAddress, FunctionRuns> _functions = new();
     private readonly FunctionRuns _others = new(default);
     private readonly List<FunctionRuns> _busiest = [];
-    private readonly RunTimeSeries _course = new();
+    private readonly RunTimeSeries _timeSeries = new();
     private readonly Lock _lock = new();
     private long _step;
     private long _stepEnds;
@@ -26,7 +26,7 @@ internal sealed class RunStatistics
     {
         _time = time;
         _startedAt = NowMs / MsPerSecond;
-        Begin(NowMs);
+        BeginStep(NowMs);
     }
 
     /// <summary>
@@ -44,7 +44,7 @@ internal sealed class RunStatistics
             // Invocations that end concurrently are counted in either the old or the new time step.
             try
             {
-                CloseIfOver();
+                CloseElapsedStep();
             }
             finally
             {
@@ -53,21 +53,21 @@ internal sealed class RunStatistics
         }
 
         var function = end.Function;
-        var runs = function.Runs is { IsForgotten: false } known
+        var runs = function.Runs is { IsEvicted: false } known
             ? known
             : function.Runs = Of(function.Address);
-        runs.Tally.Ended((long)end.Micros, !end.Result.IsCompleted, end.IsCold);
+        runs.Tally.Record((long)end.Micros, !end.Result.IsCompleted, end.IsCold);
     }
 
     /// <summary>
     /// Closes the current time step if it has elapsed. Call this method regularly, so that an idle
     /// node still reports its CPU and memory usage.
     /// </summary>
-    public void Look()
+    public void Tick()
     {
         lock (_lock)
         {
-            CloseIfOver();
+            CloseElapsedStep();
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class RunStatistics
     {
         lock (_lock)
         {
-            CloseIfOver();
+            CloseElapsedStep();
             return WindowOf(_functions.Values.Append(_others));
         }
     }
@@ -91,7 +91,7 @@ internal sealed class RunStatistics
     {
         lock (_lock)
         {
-            CloseIfOver();
+            CloseElapsedStep();
             return WindowOf(functions.Select(_functions.GetValueOrDefault).OfType<FunctionRuns>());
         }
     }
@@ -109,7 +109,7 @@ internal sealed class RunStatistics
     /// Returns the node's statistics since the given time as a time series. A filter can select only
     /// among the node's busiest functions, because other functions have no time series.
     /// </summary>
-    public List<RunStep> Course(
+    public List<RunStep> GetTimeSeries(
         long start,
         bool inLongSteps,
         Func<FunctionAddress, bool>? which = null
@@ -117,17 +117,17 @@ internal sealed class RunStatistics
     {
         lock (_lock)
         {
-            CloseIfOver();
+            CloseElapsedStep();
             if (which is null)
             {
-                return [.. _course.Since(start, inLongSteps)];
+                return [.. _timeSeries.Since(start, inLongSteps)];
             }
 
             return
             [
                 .. _busiest
                     .Where(runs => which(runs.Function))
-                    .SelectMany(runs => runs.Course!.Since(start, inLongSteps)),
+                    .SelectMany(runs => runs.TimeSeries!.Since(start, inLongSteps)),
             ];
         }
     }
@@ -154,7 +154,7 @@ internal sealed class RunStatistics
         return new RunWindow(sum, Math.Max(1, (NowMs / (double)MsPerSecond) - began));
     }
 
-    private void CloseIfOver()
+    private void CloseElapsedStep()
     {
         var nowMs = NowMs;
         if (nowMs / MsPerSecond >= _step && nowMs / MsPerSecond < _step + RunLimits.StepSeconds)
@@ -165,27 +165,27 @@ internal sealed class RunStatistics
         var sum = new RunSum();
         foreach (var runs in _functions.Values)
         {
-            if (runs.Close(_step, out var counts))
+            if (runs.EndStep(_step, out var counts))
             {
                 sum.Add(counts);
                 Rank(runs);
             }
-            else if (runs.LastSeen < _step - RunLimits.LongStepsKeptSeconds)
+            else if (runs.LastSeen < _step - RunLimits.LongStepRetentionSeconds)
             {
-                Forget(runs);
+                Evict(runs);
             }
         }
 
-        if (_others.Close(_step, out var others))
+        if (_others.EndStep(_step, out var others))
         {
             sum.Add(others);
         }
 
-        _course.Add(new RunStep(_step, sum.ToCounts(), Process?.Invoke() ?? default));
-        Begin(nowMs);
+        _timeSeries.Add(new RunStep(_step, sum.ToCounts(), Process?.Invoke() ?? default));
+        BeginStep(nowMs);
     }
 
-    private void Begin(long nowMs)
+    private void BeginStep(long nowMs)
     {
         var seconds = nowMs / MsPerSecond;
         _step = seconds - (seconds % RunLimits.StepSeconds);
@@ -202,30 +202,30 @@ internal sealed class RunStatistics
     /// </summary>
     private void Rank(FunctionRuns runs)
     {
-        if (runs.Course is not null)
+        if (runs.TimeSeries is not null)
         {
             return;
         }
 
-        if (_busiest.Count == RunLimits.CoursesMax)
+        if (_busiest.Count == RunLimits.TimeSeriesMax)
         {
-            var idlest = _busiest.MinBy(other => other.Busyness)!;
-            if (runs.Busyness < 2 * idlest.Busyness)
+            var idlest = _busiest.MinBy(other => other.ActivityScore)!;
+            if (runs.ActivityScore < 2 * idlest.ActivityScore)
             {
                 return;
             }
 
-            idlest.Follow(false);
+            idlest.SetTimeSeries(false);
             _busiest.Remove(idlest);
         }
 
-        runs.Follow(true);
+        runs.SetTimeSeries(true);
         _busiest.Add(runs);
     }
 
-    private void Forget(FunctionRuns runs)
+    private void Evict(FunctionRuns runs)
     {
-        runs.IsForgotten = true;
+        runs.IsEvicted = true;
         _busiest.Remove(runs);
         _functions.TryRemove(runs.Function, out _);
     }

@@ -37,40 +37,44 @@ internal static class SharedWrites
         {
             if (operation.Area == KeyArea.System)
             {
-                return Mixed("a lock or a blob");
+                return RejectMixed("a lock or a blob");
             }
 
             var (partition, key) = commits.Locate(writer, new KvKey(operation.Key.ToArray()));
             if (target is { } known && known != partition)
             {
-                return KvRefusal.CrossPartition(known, partition);
+                return KvRejection.CrossPartition(known, partition);
             }
 
             (target, app) = (partition, partition.App);
             operation.Key = key.Span;
-            local.Repeat(operation);
+            local.AddEncoded(operation);
         }
 
-        return batch.Messages.Count > 0 ? Mixed("a message")
-            : batch.Timers is { Count: > 0 } ? Mixed("a timer")
+        return batch.Messages.Count > 0 ? RejectMixed("a message")
+            : batch.Timers is { Count: > 0 } ? RejectMixed("a timer")
             : null;
     }
 
     /// <summary>Returns whether a key belongs to another app.</summary>
-    public static bool IsOfOther(ReadOnlySpan<byte> key) => key.StartsWith("@"u8);
+    public static bool IsOtherAppKey(ReadOnlySpan<byte> key) => key.StartsWith("@"u8);
 
     /// <summary>
     /// Returns the reason why an atomic function cannot write a key of another app.
     /// </summary>
-    public static string Refusal(CommitPipeline commits, Invocation call, ReadOnlySpan<byte> key)
+    public static string RejectionReason(
+        CommitPipeline commits,
+        Invocation call,
+        ReadOnlySpan<byte> key
+    )
     {
         var (partition, _) = commits.Locate(call.Address.App, new KvKey(key.ToArray()));
-        return $"'{call.Address}' commits in {call.Home}, but '{KvRefusal.Show(key)}' is in "
+        return $"'{call.Address}' commits in {call.Home}, but '{KvRejection.FormatKey(key)}' is in "
             + $"{partition}; expected 'commit: immediate', or a message to a function of "
             + $"'{partition.App}' that writes the key.";
     }
 
-    private static CommitResult Mixed(string what) =>
+    private static CommitResult RejectMixed(string what) =>
         CommitResult.Rejected(
             CommitRejection.CrossPartition,
             $"The batch writes keys that begin with '{Qualifier}' and contains {what} of its own app; "

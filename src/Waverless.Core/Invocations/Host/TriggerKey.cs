@@ -15,7 +15,8 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     // Whether the function has already written the triggering key in its uncommitted transaction.
     private bool _isWritten;
 
-    public ReadOnlyMemory<byte> Key { get; } = cause?.Kind.IsOfKey() == true ? cause.Key : default;
+    public ReadOnlyMemory<byte> Key { get; } =
+        cause?.Kind.IsKeyChange() == true ? cause.Key : default;
 
     public readonly bool Is(ReadOnlySpan<byte> key) => !Key.IsEmpty && key.SequenceEqual(Key.Span);
 
@@ -23,7 +24,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     /// Records the revision that the function has read, if <paramref name="key"/> is the key that
     /// triggered the function.
     /// </summary>
-    public void Read(ReadOnlySpan<byte> key, ulong number)
+    public void RecordRead(ReadOnlySpan<byte> key, ulong number)
     {
         if (Is(key) && number != 0)
         {
@@ -34,7 +35,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     /// <summary>
     /// Records the new revision of the triggering key if the function's commit has written that key.
     /// </summary>
-    public void Committed(Commit commit, ulong number)
+    public void RecordCommit(Commit commit, ulong number)
     {
         if (Key.IsEmpty)
         {
@@ -81,7 +82,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
             }
             else if (deletes)
             {
-                guarded.Repeat(operation);
+                guarded.AddEncoded(operation);
             }
         }
 

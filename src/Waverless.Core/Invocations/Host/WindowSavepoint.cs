@@ -15,7 +15,7 @@ internal sealed class WindowSavepoint(EventWindow window)
     private CommitMark _mark;
     private int _messages;
     private bool _isDirty;
-    private int _event = EventWindow.Common;
+    private int _event = EventWindow.AllEvents;
 
     /// <summary>
     /// Sets the savepoint before the first write for the current event. Call this method before
@@ -33,12 +33,12 @@ internal sealed class WindowSavepoint(EventWindow window)
         }
 
         _isDirty = true;
-        window.HasWritten();
+        window.MarkWritten();
         return window.Succeeded(_event);
     }
 
     /// <summary>Saves the previous value of a key before it is written.</summary>
-    public void Overwrites(KvKey key, SortedDictionary<KvKey, byte[]?> written)
+    public void SavePrevious(KvKey key, SortedDictionary<KvKey, byte[]?> written)
     {
         var wasThere = written.TryGetValue(key, out var value);
         _overwritten.TryAdd(key, (wasThere, value));

@@ -15,13 +15,13 @@ internal static class IdempotencyLimits
     /// Maximum length of a stored response, in bytes. For longer responses, only the fact that the
     /// call succeeded is stored.
     /// </summary>
-    public const int AnswerBytesMax = 64 * 1024;
+    public const int ResponseBytesMax = 64 * 1024;
 
     /// <summary>Default time for which an idempotency key is stored.</summary>
-    public static TimeSpan RetentionDefault { get; } = TimeSpan.FromHours(24);
+    public static TimeSpan DefaultRetention { get; } = TimeSpan.FromHours(24);
 
     /// <summary>Returns the reason why a key is invalid. Null if the key is valid.</summary>
-    public static string? Refuse(string key)
+    public static string? ValidateKey(string key)
     {
         var bytes = Encoding.UTF8.GetByteCount(key);
         return bytes is 0 or > KeyBytesMax
@@ -32,7 +32,7 @@ internal static class IdempotencyLimits
     /// <summary>
     /// Returns the reason why a principal is invalid. Null if the principal is valid.
     /// </summary>
-    public static string? RefusePrincipal(string principal)
+    public static string? ValidatePrincipal(string principal)
     {
         var bytes = Encoding.UTF8.GetByteCount(principal);
         return bytes > PrincipalBytesMax

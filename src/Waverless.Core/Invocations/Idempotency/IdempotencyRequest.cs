@@ -43,17 +43,18 @@ internal readonly record struct IdempotencyRequest(
     /// Returns an error result if the idempotency key cannot be used for this call. Otherwise,
     /// returns null.
     /// </summary>
-    public InvocationResult? Refuse(DeployedFunction function)
+    public InvocationResult? Validate(DeployedFunction function)
     {
-        var wrong = IdempotencyLimits.Refuse(Key) ?? IdempotencyLimits.RefusePrincipal(Principal);
+        var wrong =
+            IdempotencyLimits.ValidateKey(Key) ?? IdempotencyLimits.ValidatePrincipal(Principal);
         if (wrong is not null)
         {
-            return Refused($"{wrong} '{function.Address}' was not called.");
+            return Rejected($"{wrong} '{function.Address}' was not called.");
         }
 
         return function.Commit == CommitMode.Atomic
             ? null
-            : Refused(
+            : Rejected(
                 $"'{function.Address}' was called with an idempotency key, but does not commit "
                     + "atomically. Idempotency keys require 'commit: atomic'."
             );
@@ -67,6 +68,6 @@ internal readonly record struct IdempotencyRequest(
             : query;
     }
 
-    private static InvocationResult Refused(string why) =>
+    private static InvocationResult Rejected(string why) =>
         InvocationResult.Fail(InvocationStatus.IdempotencyKeyRefused, why);
 }

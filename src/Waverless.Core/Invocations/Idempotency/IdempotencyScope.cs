@@ -17,7 +17,7 @@ internal static class IdempotencyScope
     private const char Queued = 'm';
 
     /// <summary>Returns whether a system key belongs to an idempotency record.</summary>
-    public static bool IsOne(ReadOnlySpan<byte> key) => key.StartsWith("idempotency/"u8);
+    public static bool IsRecordKey(ReadOnlySpan<byte> key) => key.StartsWith("idempotency/"u8);
 
     /// <summary>Returns the system key for a function call.</summary>
     public static byte[] OfCall(FunctionAddress function, string principal, string key) =>

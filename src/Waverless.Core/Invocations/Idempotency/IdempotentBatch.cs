@@ -28,7 +28,7 @@ internal static class IdempotentBatch
     )
     {
         var key = batch.IdempotencyKey!;
-        if (IdempotencyLimits.Refuse(key) is { } wrong)
+        if (IdempotencyLimits.ValidateKey(key) is { } wrong)
         {
             return CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, wrong);
         }
@@ -58,7 +58,7 @@ internal static class IdempotentBatch
             var result = await commits.CommitAsync(app, home, commit, origin, ct);
             return result.Status == CommitStatus.ConditionFailed
                 ? await FindAsync(commits, home, recordKey, fingerprint, ct)
-                    ?? (result.FailedCondition < conditions ? result : Vanished(key))
+                    ?? (result.FailedCondition < conditions ? result : RecordExpired(key))
                 : result;
         }
         finally
@@ -101,7 +101,7 @@ internal static class IdempotentBatch
     /// <summary>
     /// Returns the result of a repeated batch whose idempotency record expired before it could be read.
     /// </summary>
-    private static CommitResult Vanished(string key) =>
+    private static CommitResult RecordExpired(string key) =>
         new(
             CommitStatus.Unknown,
             default,

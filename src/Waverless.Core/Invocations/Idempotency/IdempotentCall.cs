@@ -28,7 +28,7 @@ internal sealed class IdempotentCall(
     /// Key of an additional record that stores a hash of the normalized JSON payload. Earlier
     /// versions of Waverless ignore this record.
     /// </summary>
-    public byte[] MeaningKey { get; } = [.. "json/"u8, .. recordKey];
+    public byte[] NormalizedKey { get; } = [.. "json/"u8, .. recordKey];
 
     public PayloadFingerprint Fingerprint { get; } = fingerprint;
 
@@ -39,16 +39,16 @@ internal sealed class IdempotentCall(
     public void AddTo(Commit commit, in InvocationResult result, KvLimits limits)
     {
         var bodyBytesMax = Math.Min(
-            IdempotencyLimits.AnswerBytesMax,
+            IdempotencyLimits.ResponseBytesMax,
             limits.ValueBytesMax - OverheadBytes
         );
-        var answer = StoredAnswer.Of(Fingerprint.Exact, result, bodyBytesMax);
+        var answer = StoredResponse.Of(Fingerprint.Exact, result, bodyBytesMax);
         var lifetimeMs = (long)retention.TotalMilliseconds;
         commit.RequireAbsent(RecordKey, KeyArea.System);
         commit.PutFor(RecordKey, answer.Encode(), lifetimeMs, KeyArea.System);
         if (Fingerprint.IsRewritten)
         {
-            commit.PutFor(MeaningKey, Fingerprint.Meaning, lifetimeMs, KeyArea.System);
+            commit.PutFor(NormalizedKey, Fingerprint.Normalized, lifetimeMs, KeyArea.System);
         }
     }
 }

@@ -12,7 +12,7 @@ namespace Waverless.Invocations.Idempotency;
 /// </summary>
 internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 {
-    private readonly ConcurrentDictionary<(PartitionId, KvKey), Running> _running = new();
+    private readonly ConcurrentDictionary<(PartitionId, KvKey), RunningCall> _running = new();
 
     /// <summary>Runs a call, or returns the result of an earlier call with the same key.</summary>
     /// <param name="function">Function that is called.</param>
@@ -28,7 +28,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         CancellationToken ct
     )
     {
-        if (request.Refuse(function) is { } refused)
+        if (request.Validate(function) is { } refused)
         {
             return new ValueTask<InvocationResult>(refused);
         }
@@ -54,19 +54,19 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         var key = (call.Home, new KvKey(call.RecordKey));
         while (true)
         {
-            var mine = new Running(call.Fingerprint.Meaning);
+            var mine = new RunningCall(call.Fingerprint.Normalized);
             var other = _running.GetOrAdd(key, mine);
             if (other == mine)
             {
                 return await RunFirstAsync(function, call, key, mine, run);
             }
 
-            if (!other.Fingerprint.AsSpan().SequenceEqual(call.Fingerprint.Meaning))
+            if (!other.Fingerprint.AsSpan().SequenceEqual(call.Fingerprint.Normalized))
             {
                 return Reused(function);
             }
 
-            if (!await EndedAsync(other, deadline.Remaining(time), ct))
+            if (!await WaitForEndAsync(other, deadline.Remaining(time), ct))
             {
                 return ct.IsCancellationRequested ? Cancelled(function) : Busy(function);
             }
@@ -77,7 +77,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         DeployedFunction function,
         IdempotentCall call,
         (PartitionId, KvKey) key,
-        Running mine,
+        RunningCall mine,
         Func<IdempotentCall, ValueTask<InvocationResult>> run
     )
     {
@@ -100,7 +100,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         {
             return InvocationResult
                 .Fail(InvocationStatus.StorageFailed, failure.Message)
-                .Naming(function.Address);
+                .WithFunction(function.Address);
         }
         finally
         {
@@ -120,7 +120,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             return null;
         }
 
-        if (StoredAnswer.Decode(record) is not { } answer)
+        if (StoredResponse.Decode(record) is not { } answer)
         {
             return InvocationResult.Fail(
                 InvocationStatus.StorageFailed,
@@ -131,11 +131,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         var isSame =
             call.Fingerprint.Matches(answer.Fingerprint.Span)
             || (
-                await ReadAsync(call.Home, call.MeaningKey) is { } meaning
+                await ReadAsync(call.Home, call.NormalizedKey) is { } meaning
                 && call.Fingerprint.Matches(meaning.Span)
             );
         return !isSame ? Reused(function)
-            : answer.IsCut ? Cut(function)
+            : answer.IsBodyOmitted ? ResponseTooLarge(function)
             : answer.ToResult();
     }
 
@@ -157,7 +157,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
     /// Waits for another call to end. Returns false after a timeout or if the caller has
     /// disconnected.
     /// </summary>
-    private async ValueTask<bool> EndedAsync(Running other, TimeSpan wait, CancellationToken ct)
+    private async ValueTask<bool> WaitForEndAsync(
+        RunningCall other,
+        TimeSpan wait,
+        CancellationToken ct
+    )
     {
         using var timeout = new CancellationTokenSource(wait, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -182,11 +186,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 + "later."
         );
 
-    private static InvocationResult Cut(DeployedFunction function) =>
+    private static InvocationResult ResponseTooLarge(DeployedFunction function) =>
         InvocationResult.Fail(
             InvocationStatus.IdempotencyKeyBusy,
             $"A call to '{function.Address}' with the same idempotency key has taken effect, but its "
-                + $"response exceeded {IdempotencyLimits.AnswerBytesMax} bytes and was not stored."
+                + $"response exceeded {IdempotencyLimits.ResponseBytesMax} bytes and was not stored."
         );
 
     private static InvocationResult Cancelled(DeployedFunction function) =>
@@ -196,7 +200,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 + "idempotency key was running."
         );
 
-    private sealed class Running(byte[] fingerprint)
+    private sealed class RunningCall(byte[] fingerprint)
     {
         // Each waiting call has its own completion source, so that it can stop waiting independently. Null
         // after the running call has ended.

@@ -11,12 +11,12 @@ namespace Waverless.Invocations.Idempotency;
 /// because they can change when a client retries.
 /// </summary>
 /// <param name="Exact">SHA-256 hash of the bytes.</param>
-/// <param name="Meaning">
+/// <param name="Normalized">
 /// SHA-256 hash of the JSON without white space and with sorted members. Equals
 /// <paramref name="Exact"/> if the payload already has this form, or if it is not a JSON object or
 /// array.
 /// </param>
-internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
+internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Normalized)
 {
     /// <summary>
     /// Maximum length of payloads that are compared as JSON. Longer ones are compared as bytes.
@@ -28,8 +28,8 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Whether <see cref="Meaning"/> differs from <see cref="Exact"/>.</summary>
-    public bool IsRewritten => Exact != Meaning;
+    /// <summary>Whether <see cref="Normalized"/> differs from <see cref="Exact"/>.</summary>
+    public bool IsRewritten => Exact != Normalized;
 
     public static PayloadFingerprint Of(in ReadOnlySequence<byte> payload)
     {
@@ -40,7 +40,7 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
         }
 
         var exact = hash.GetHashAndReset();
-        var meaning = MeaningOf(payload);
+        var meaning = HashNormalized(payload);
         return new PayloadFingerprint(
             exact,
             meaning is null || meaning.AsSpan().SequenceEqual(exact) ? exact : meaning
@@ -62,7 +62,7 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
         var exact = SHA256.HashData([.. Exact, .. text]);
         return new PayloadFingerprint(
             exact,
-            IsRewritten ? SHA256.HashData([.. Meaning, .. text]) : exact
+            IsRewritten ? SHA256.HashData([.. Normalized, .. text]) : exact
         );
     }
 
@@ -70,12 +70,12 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Meaning)
     /// Returns whether a payload with the given hash represents the same request.
     /// </summary>
     public bool Matches(ReadOnlySpan<byte> other) =>
-        other.SequenceEqual(Exact) || other.SequenceEqual(Meaning);
+        other.SequenceEqual(Exact) || other.SequenceEqual(Normalized);
 
     /// <summary>
     /// Returns the hash of the normalized JSON. Null if the payload is not a JSON object or array.
     /// </summary>
-    private static byte[]? MeaningOf(in ReadOnlySequence<byte> payload)
+    private static byte[]? HashNormalized(in ReadOnlySequence<byte> payload)
     {
         if (payload.Length > JsonBytesMax || !BeginsAsJson(payload))
         {

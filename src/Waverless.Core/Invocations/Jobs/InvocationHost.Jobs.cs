@@ -33,7 +33,7 @@ internal sealed partial class InvocationHost : IJobHost
         var progress = Interlocked.CompareExchange(ref _progress, fresh, null) ?? fresh;
         progress.Report(
             double.IsNaN(value) ? 0 : Math.Clamp(value, 0, 1),
-            text is null ? null : JobLimits.Cut(WithoutSecrets(text))
+            text is null ? null : JobLimits.Truncate(WithoutSecrets(text))
         );
     }
 
@@ -41,7 +41,7 @@ internal sealed partial class InvocationHost : IJobHost
     {
         if (EndedJob is { } tag)
         {
-            if (JobRecords.Refuse(Call.Address, tag, result) is { } tooLarge)
+            if (JobRecords.ValidateResult(Call.Address, tag, result) is { } tooLarge)
             {
                 throw new InvocationRefusedException(tooLarge.Status, tooLarge.Error!);
             }

@@ -22,19 +22,20 @@ internal sealed partial class InvocationHost : IWorkflowHost
     ulong IWorkflowHost.EventRevision =>
         _call.Pending?.Position.Revision ?? _call.Claim?.Position.Revision ?? 0;
 
-    InvocationRefusedException IWorkflowHost.Refusal(StorageException failure) => Refused(failure);
+    InvocationRefusedException IWorkflowHost.ToException(StorageException failure) =>
+        ToException(failure);
 
-    void IWorkflowHost.Demand(KvBatch batch)
+    void IWorkflowHost.DemandAccess(KvBatch batch)
     {
         var function = Function;
-        Demand(function, batch.Commit);
-        OutgoingMessages.Demand(runner.Commits.Catalog, function, batch, before: 0);
-        Begun(function).Writes.Check(batch.Commit, runner.Commits);
+        DemandAccess(function, batch.Commit);
+        OutgoingMessages.Validate(runner.Commits.Catalog, function, batch, before: 0);
+        EnsureTransaction(function).Writes.Check(batch.Commit, runner.Commits);
     }
 
     public async ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction)
     {
-        DemandEffects("records a step");
+        ThrowIfDryRun("records a step");
         var function = Function;
         var commit = batch.Commit;
         commit.Ownership = _call.Lane?.Inbox.Ownership;
@@ -57,7 +58,7 @@ internal sealed partial class InvocationHost : IWorkflowHost
         }
         catch (StorageException failure)
         {
-            throw Refused(failure);
+            throw ToException(failure);
         }
 
         if (!result.IsCommitted)

@@ -47,7 +47,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         var reader = batch.Read();
         while (reader.TryRead(out var operation))
         {
-            if (!operation.IsOfData)
+            if (!operation.HasDataKey)
             {
                 continue;
             }
@@ -62,7 +62,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
             {
                 throw new InvocationRefusedException(
                     InvocationStatus.PermissionDenied,
-                    KvRefusal.CrossPartition(home, partition).Reason!
+                    KvRejection.CrossPartition(home, partition).Reason!
                 );
             }
         }
@@ -92,7 +92,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         DropFailed();
         if (_savepoint is null || _savepoint.Begin(Buffered, Messages.Count))
         {
-            Remember(batch);
+            TrackWrites(batch);
             Buffered.Append(batch);
             (_messages ??= []).AddRange(messages);
         }
@@ -211,7 +211,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         }
     }
 
-    private void Remember(Commit batch)
+    private void TrackWrites(Commit batch)
     {
         _written ??= new SortedDictionary<KvKey, byte[]?>(KeyOrder.Instance);
         var reader = batch.Read();
@@ -224,18 +224,18 @@ internal sealed class AtomicBuffer(FunctionCall call)
 
             if (operation.Tag.IsPut())
             {
-                Remember(new KvKey(operation.Key.ToArray()), operation.Value.ToArray());
+                TrackWrites(new KvKey(operation.Key.ToArray()), operation.Value.ToArray());
             }
             else if (operation.Tag is CommitTag.Delete or CommitTag.DeleteIfRevision)
             {
-                Remember(new KvKey(operation.Key.ToArray()), null);
+                TrackWrites(new KvKey(operation.Key.ToArray()), null);
             }
         }
     }
 
-    private void Remember(KvKey key, byte[]? value)
+    private void TrackWrites(KvKey key, byte[]? value)
     {
-        _savepoint?.Overwrites(key, _written!);
+        _savepoint?.SavePrevious(key, _written!);
         _written![key] = value;
     }
 }

@@ -5,7 +5,7 @@ namespace Waverless.Invocations;
 /// <summary>Reads a streamed payload into memory, within the function's body limit.</summary>
 internal static class PayloadReader
 {
-    public readonly record struct Outcome(Payload Payload, InvocationResult? Refusal);
+    public readonly record struct Outcome(Payload Payload, InvocationResult? Rejection);
 
     public static async ValueTask<Outcome> ReadAsync(
         Payload payload,

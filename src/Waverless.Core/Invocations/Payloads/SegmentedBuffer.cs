@@ -9,10 +9,10 @@ namespace Waverless.Invocations;
 internal sealed class SegmentedBuffer
 {
     private const int FirstBytes = 16 * 1024;
-    private const int PieceBytesMax = 1024 * 1024;
+    private const int SegmentBytesMax = 1024 * 1024;
 
-    private Piece? _first;
-    private Piece? _last;
+    private BufferSegment? _first;
+    private BufferSegment? _last;
 
     public long Length { get; private set; }
 
@@ -20,14 +20,14 @@ internal sealed class SegmentedBuffer
     {
         while (!bytes.IsEmpty)
         {
-            if (_last is null || _last.Room == 0)
+            if (_last is null || _last.FreeBytes == 0)
             {
-                var size = (int)Math.Clamp(Length, FirstBytes, PieceBytesMax);
-                _last = new Piece(size, _last);
+                var size = (int)Math.Clamp(Length, FirstBytes, SegmentBytesMax);
+                _last = new BufferSegment(size, _last);
                 _first ??= _last;
             }
 
-            var taken = Math.Min(_last.Room, bytes.Length);
+            var taken = Math.Min(_last.FreeBytes, bytes.Length);
             _last.Append(bytes[..taken]);
             bytes = bytes[taken..];
             Length += taken;
@@ -39,12 +39,12 @@ internal sealed class SegmentedBuffer
             ? ReadOnlySequence<byte>.Empty
             : new ReadOnlySequence<byte>(_first, 0, _last, _last.Memory.Length);
 
-    private sealed class Piece : ReadOnlySequenceSegment<byte>
+    private sealed class BufferSegment : ReadOnlySequenceSegment<byte>
     {
         private readonly byte[] _bytes;
         private int _length;
 
-        public Piece(int size, Piece? before)
+        public BufferSegment(int size, BufferSegment? before)
         {
             _bytes = GC.AllocateUninitializedArray<byte>(size);
             if (before is not null)
@@ -54,7 +54,7 @@ internal sealed class SegmentedBuffer
             }
         }
 
-        public int Room => _bytes.Length - _length;
+        public int FreeBytes => _bytes.Length - _length;
 
         public void Append(ReadOnlySpan<byte> bytes)
         {

@@ -20,7 +20,7 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
     private const char Separator = '\n';
     private const int Lines = 5;
 
-    private static ReadOnlySpan<byte> First => "call\n"u8;
+    private static ReadOnlySpan<byte> Prefix => "call\n"u8;
 
     /// <summary>Partition of the workflow.</summary>
     public PartitionId Home => new(Workflow.App, Partition);
@@ -38,7 +38,7 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
     /// </summary>
     public static ReplyAddress? Decode(ReadOnlySpan<byte> key)
     {
-        if (!key.StartsWith(First))
+        if (!key.StartsWith(Prefix))
         {
             return null;
         }

@@ -23,7 +23,7 @@ internal sealed class BlobCollector : IDisposable
     private readonly Func<PartitionId, bool> _isLocal;
 
     // Blobs that this node is writing. They can still become the value of a key.
-    private readonly ConcurrentDictionary<KvKey, bool> _written = new();
+    private readonly ConcurrentDictionary<KvKey, bool> _writing = new();
 
     // Partitions that are being checked, each with the number of checks that were requested. A request
     // during a check causes another check.
@@ -65,8 +65,8 @@ internal sealed class BlobCollector : IDisposable
     /// <summary>Protects a new blob from deletion until <see cref="EndWrite"/> is called.</summary>
     public void BeginWrite(PartitionId partition, KvKey key, KvKey blob)
     {
-        _written[blob] = true;
-        Owners.Note(partition, key, blob);
+        _writing[blob] = true;
+        Owners.Track(partition, key, blob);
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ internal sealed class BlobCollector : IDisposable
     /// </summary>
     public void EndWrite(PartitionId partition, KvKey key, KvKey blob)
     {
-        _written.TryRemove(blob, out _);
+        _writing.TryRemove(blob, out _);
         if (_isLocal(partition))
         {
             Signal(partition);
@@ -101,7 +101,7 @@ internal sealed class BlobCollector : IDisposable
     /// Requests a check for unused blobs in a partition that this node has taken over, or that
     /// already existed when the node started.
     /// </summary>
-    public void Arrived(PartitionId partition)
+    public void OnPartitionArrived(PartitionId partition)
     {
         if (Leases is not null)
         {
@@ -120,7 +120,7 @@ internal sealed class BlobCollector : IDisposable
         {
             try
             {
-                await DoomIfOrphanAsync(partition, blob, key, mayBeWritten: false);
+                await MarkIfOrphanAsync(partition, blob, key, mayBeWritten: false);
             }
             catch (StorageException)
             {
@@ -128,7 +128,7 @@ internal sealed class BlobCollector : IDisposable
                 // blob's lease has expired.
             }
 
-            Owners.Forget(partition, key, blob);
+            Owners.Untrack(partition, key, blob);
         });
 
     public void Dispose() => Leases?.Dispose();
@@ -150,7 +150,7 @@ internal sealed class BlobCollector : IDisposable
             .ThenBy(p => p.Number);
         foreach (var partition in partitions)
         {
-            Arrived(partition);
+            OnPartitionArrived(partition);
         }
     }
 
@@ -180,13 +180,13 @@ internal sealed class BlobCollector : IDisposable
         await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners()))
         {
             var id = BlobKeys.IdOf(owner.Key.Span);
-            if (!_written.ContainsKey(id) && Leases?.Holds(id) != true)
+            if (!_writing.ContainsKey(id) && Leases?.HasLease(id) != true)
             {
-                await DoomIfOrphanAsync(partition, id, new KvKey(owner.Value), arrived);
+                await MarkIfOrphanAsync(partition, id, new KvKey(owner.Value), arrived);
             }
         }
 
-        await foreach (var doomed in EntriesAsync(partition, BlobKeys.AllDoomed()))
+        await foreach (var doomed in EntriesAsync(partition, BlobKeys.DeletionMarks()))
         {
             await DeleteAsync(partition, BlobKeys.IdOf(doomed.Key.Span));
         }
@@ -203,7 +203,7 @@ internal sealed class BlobCollector : IDisposable
     /// Whether another node may still be writing the blob. If so, the blob gets a lease and is
     /// kept.
     /// </param>
-    private async Task DoomIfOrphanAsync(
+    private async Task MarkIfOrphanAsync(
         PartitionId partition,
         KvKey id,
         KvKey key,
@@ -214,7 +214,7 @@ internal sealed class BlobCollector : IDisposable
         var read = await _engine.GetAsync(partition, key, default, into, CancellationToken.None);
         if (read.Found && BlobDescriptor.Decode(into.WrittenSpan)?.Id == id)
         {
-            Owners.Note(partition, key, id);
+            Owners.Track(partition, key, id);
             return;
         }
 
@@ -234,7 +234,7 @@ internal sealed class BlobCollector : IDisposable
         }
 
         commit.Delete(BlobKeys.Owner(id.Span), KeyArea.System);
-        commit.Put(BlobKeys.Doomed(id.Span), default, KeyArea.System);
+        commit.Put(BlobKeys.DeletionMark(id.Span), default, KeyArea.System);
         var result = await _commits.CommitAsync(partition, commit, CancellationToken.None);
         if (result.Status == CommitStatus.ConditionFailed)
         {
@@ -243,8 +243,8 @@ internal sealed class BlobCollector : IDisposable
             return;
         }
 
-        Failpoints.Pass(Failpoint.BlobDoomed);
-        Owners.Forget(partition, key, id);
+        Failpoints.Hit(Failpoint.BlobDoomed);
+        Owners.Untrack(partition, key, id);
     }
 
     private async Task DeleteAsync(PartitionId partition, KvKey id)
@@ -265,7 +265,7 @@ internal sealed class BlobCollector : IDisposable
             }
         }
 
-        commit.Delete(BlobKeys.Doomed(id.Span), KeyArea.System);
+        commit.Delete(BlobKeys.DeletionMark(id.Span), KeyArea.System);
         await CommitAsync(partition, commit);
     }
 

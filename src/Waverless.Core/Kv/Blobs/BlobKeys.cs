@@ -15,7 +15,7 @@ internal static class BlobKeys
 
     private static ReadOnlySpan<byte> ChunkPrefix => "blob/c/"u8;
 
-    private static ReadOnlySpan<byte> DoomedPrefix => "blob/x/"u8;
+    private static ReadOnlySpan<byte> DeletionPrefix => "blob/x/"u8;
 
     private static ReadOnlySpan<byte> OwnerPrefix => "blob/o/"u8;
 
@@ -50,13 +50,13 @@ internal static class BlobKeys
     public static byte[] Owner(ReadOnlySpan<byte> id) => [.. OwnerPrefix, .. id];
 
     /// <summary>Returns the key of the record that marks a blob for deletion.</summary>
-    public static byte[] Doomed(ReadOnlySpan<byte> id) => [.. DoomedPrefix, .. id];
+    public static byte[] DeletionMark(ReadOnlySpan<byte> id) => [.. DeletionPrefix, .. id];
 
     /// <summary>Returns the range of all owner records.</summary>
     public static KvRange Owners() => KvRange.Prefix(new KvKey(OwnerPrefix.ToArray()));
 
     /// <summary>Returns the range of all records that mark a blob for deletion.</summary>
-    public static KvRange AllDoomed() => KvRange.Prefix(new KvKey(DoomedPrefix.ToArray()));
+    public static KvRange DeletionMarks() => KvRange.Prefix(new KvKey(DeletionPrefix.ToArray()));
 
     /// <summary>
     /// Returns the type of a system record, or <c>None</c> if the record does not belong to a blob.
@@ -65,7 +65,7 @@ internal static class BlobKeys
         key.Length < OwnerPrefix.Length + IdBytes ? BlobRecord.None
         : key.StartsWith(ChunkPrefix) ? BlobRecord.Chunk
         : key.StartsWith(OwnerPrefix) ? BlobRecord.Owner
-        : key.StartsWith(DoomedPrefix) ? BlobRecord.Doomed
+        : key.StartsWith(DeletionPrefix) ? BlobRecord.Doomed
         : BlobRecord.None;
 
     /// <summary>Returns the id of the blob that a record belongs to.</summary>

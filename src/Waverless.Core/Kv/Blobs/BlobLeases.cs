@@ -11,7 +11,7 @@ namespace Waverless.Kv;
 internal sealed class BlobLeases : IDisposable
 {
     /// <summary>Minimum duration of a lease after the last chunk was written.</summary>
-    public static readonly TimeSpan Lease = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan LeaseDuration = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// Maximum number of leases. This limit bounds memory use. A blob that gets no lease can be
@@ -33,7 +33,7 @@ internal sealed class BlobLeases : IDisposable
     {
         (_time, _ended) = (time, ended);
         _timer = time.CreateTimer(
-            static state => ((BlobLeases)state!).EndOld(),
+            static state => ((BlobLeases)state!).EndExpired(),
             this,
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
@@ -41,7 +41,7 @@ internal sealed class BlobLeases : IDisposable
     }
 
     /// <summary>Returns whether a blob has a lease.</summary>
-    public bool Holds(KvKey blob)
+    public bool HasLease(KvKey blob)
     {
         lock (_gate)
         {
@@ -78,7 +78,7 @@ internal sealed class BlobLeases : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private void EndOld()
+    private void EndExpired()
     {
         HashSet<PartitionId> ended = [];
         lock (_gate)
@@ -86,7 +86,7 @@ internal sealed class BlobLeases : IDisposable
             _isArmed = false;
             foreach (var (blob, lease) in _leases)
             {
-                if (_time.GetElapsedTime(lease.Since) >= Lease)
+                if (_time.GetElapsedTime(lease.Since) >= LeaseDuration)
                 {
                     _leases.Remove(blob);
                     ended.Add(lease.Partition);
@@ -107,7 +107,7 @@ internal sealed class BlobLeases : IDisposable
         if (!_isArmed && _leases.Count > 0)
         {
             _isArmed = true;
-            _timer.Change(Lease, Timeout.InfiniteTimeSpan);
+            _timer.Change(LeaseDuration, Timeout.InfiniteTimeSpan);
         }
     }
 }

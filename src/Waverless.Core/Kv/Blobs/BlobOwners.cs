@@ -16,7 +16,7 @@ internal sealed class BlobOwners
     private int _count;
 
     /// <summary>Starts tracking a blob of a key.</summary>
-    public void Note(PartitionId partition, KvKey key, KvKey blob)
+    public void Track(PartitionId partition, KvKey key, KvKey blob)
     {
         lock (_lock)
         {
@@ -39,7 +39,7 @@ internal sealed class BlobOwners
     }
 
     /// <summary>Stops tracking a blob of a key.</summary>
-    public void Forget(PartitionId partition, KvKey key, KvKey blob)
+    public void Untrack(PartitionId partition, KvKey key, KvKey blob)
     {
         lock (_lock)
         {
@@ -67,7 +67,7 @@ internal sealed class BlobOwners
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
-            if (o.ChangesData && IsNoted(partition, o.Key))
+            if (o.ChangesData && IsTracked(partition, o.Key))
             {
                 return true;
             }
@@ -76,7 +76,7 @@ internal sealed class BlobOwners
         return false;
     }
 
-    private bool IsNoted(PartitionId partition, ReadOnlySpan<byte> key)
+    private bool IsTracked(PartitionId partition, ReadOnlySpan<byte> key)
     {
         lock (_lock)
         {

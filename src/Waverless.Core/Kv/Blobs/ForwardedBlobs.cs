@@ -1,11 +1,11 @@
 namespace Waverless.Kv;
 
 /// <summary>Describes how a commit of another node affects the blobs of this node.</summary>
-/// <param name="Named">
+/// <param name="AssignedBlob">
 /// Id of the blob that becomes the value of a key. Null if there is none.
 /// </param>
-/// <param name="Doomed">Whether the commit marks a blob for deletion.</param>
-internal readonly record struct ForwardedBlobs(KvKey? Named, bool Doomed)
+/// <param name="HasDeletionMark">Whether the commit marks a blob for deletion.</param>
+internal readonly record struct ForwardedBlobs(KvKey? AssignedBlob, bool HasDeletionMark)
 {
     /// <summary>
     /// Renews the lease and records the key of each blob that a forwarded commit writes. Call this
@@ -17,7 +17,7 @@ internal readonly record struct ForwardedBlobs(KvKey? Named, bool Doomed)
     /// <param name="leases">
     /// Leases of the blobs that other nodes write. Null on a single node.
     /// </param>
-    public static ForwardedBlobs Note(
+    public static ForwardedBlobs Track(
         PartitionId partition,
         Commit commit,
         BlobOwners owners,
@@ -46,21 +46,21 @@ internal readonly record struct ForwardedBlobs(KvKey? Named, bool Doomed)
                     break;
                 case BlobRecord.Owner when operation.Tag == CommitTag.Put:
                     var id = BlobKeys.IdOf(operation.Key);
-                    owners.Note(partition, new KvKey(operation.Value.ToArray()), id);
+                    owners.Track(partition, new KvKey(operation.Value.ToArray()), id);
                     leases.Renew(partition, id);
                     isWriting = true;
                     break;
                 case BlobRecord.Owner when operation.Tag == CommitTag.RequirePresent:
-                    found = found with { Named = BlobKeys.IdOf(operation.Key) };
+                    found = found with { AssignedBlob = BlobKeys.IdOf(operation.Key) };
                     break;
                 case BlobRecord.Doomed when operation.Tag == CommitTag.Put:
-                    found = found with { Doomed = true };
+                    found = found with { HasDeletionMark = true };
                     break;
                 default:
                     break;
             }
         }
 
-        return isWriting ? found with { Named = null } : found;
+        return isWriting ? found with { AssignedBlob = null } : found;
     }
 }

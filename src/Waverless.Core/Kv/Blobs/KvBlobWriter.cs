@@ -22,7 +22,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     private uint _chunks;
     private bool _hasOwner;
     private long _lastCommit;
-    private readonly bool _isOfInvocation;
+    private readonly bool _isFromInvocation;
     private bool _isDisposed;
     private int _isReleased;
     private KvBlob? _blob;
@@ -36,7 +36,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     )
     {
         (_blobs, _partition, _key, _id) = (blobs, partition, key, id);
-        _isOfInvocation = isOfInvocation;
+        _isFromInvocation = isOfInvocation;
     }
 
     /// <summary>Number of bytes written so far.</summary>
@@ -93,7 +93,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
         if (Length + bytes.Length > _blobs.BytesMax)
         {
             throw new KvWriteException(
-                KvRefusal.ValueLength(_key.Span, Length + bytes.Length, _blobs.BytesMax)
+                KvRejection.ValueLength(_key.Span, Length + bytes.Length, _blobs.BytesMax)
             );
         }
 
@@ -110,10 +110,10 @@ public sealed class KvBlobWriter : IAsyncDisposable
             }
         }
 
-        if (_hasOwner && _blobs.Time.GetElapsedTime(_lastCommit) > BlobLeases.Lease / 4)
+        if (_hasOwner && _blobs.Time.GetElapsedTime(_lastCommit) > BlobLeases.LeaseDuration / 4)
         {
             // Renews the lease of the blob on the node that owns the key.
-            await CommitAsync(Owned(), ct);
+            await CommitAsync(NewOwnedCommit(), ct);
         }
     }
 
@@ -162,7 +162,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _isDisposed = true;
-        if (!_isOfInvocation)
+        if (!_isFromInvocation)
         {
             Release();
         }
@@ -182,7 +182,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
 
     private async ValueTask FlushAsync(BlobHeaders headers, CancellationToken ct)
     {
-        var commit = _hasOwner ? new Commit() : Owned();
+        var commit = _hasOwner ? new Commit() : NewOwnedCommit();
         if (_inChunk > 0)
         {
             var key = BlobKeys.Chunk(_id.Span, _chunks);
@@ -195,13 +195,13 @@ public sealed class KvBlobWriter : IAsyncDisposable
         }
 
         await CommitAsync(commit, ct);
-        Failpoints.Pass(Failpoint.BlobWritten);
+        Failpoints.Hit(Failpoint.BlobWritten);
         _hasOwner = true;
         _chunks += _inChunk > 0 ? 1u : 0u;
         _inChunk = 0;
     }
 
-    private Commit Owned()
+    private Commit NewOwnedCommit()
     {
         var commit = new Commit();
         if (_hasOwner)

@@ -14,7 +14,7 @@ public sealed partial class Commit
         Begin(CommitTag.RequireRevision, area, key.Length + 16);
         AppendBytes(key);
         AppendNumber(number);
-        AddedCondition();
+        CountCondition();
     }
 
     /// <summary>Requires that the key is absent.</summary>
@@ -22,7 +22,7 @@ public sealed partial class Commit
     {
         Begin(CommitTag.RequireAbsent, area, key.Length + 8);
         AppendBytes(key);
-        AddedCondition();
+        CountCondition();
     }
 
     /// <summary>Requires that the key is present.</summary>
@@ -30,7 +30,7 @@ public sealed partial class Commit
     {
         Begin(CommitTag.RequirePresent, area, key.Length + 8);
         AppendBytes(key);
-        AddedCondition();
+        CountCondition();
     }
 
     /// <summary>
@@ -43,7 +43,7 @@ public sealed partial class Commit
         AppendBytes(from);
         AppendBytes(to);
         AppendNumber(number);
-        AddedCondition();
+        CountCondition();
     }
 
     /// <summary>
@@ -55,8 +55,8 @@ public sealed partial class Commit
     /// <param name="position">Position of the event's record.</param>
     public void RequireEvent(ReadOnlySpan<byte> function, EventState state, EventPosition position)
     {
-        AddPlace(CommitTag.RequireEvent, function, state, position);
-        AddedCondition();
+        AddPosition(CommitTag.RequireEvent, function, state, position);
+        CountCondition();
     }
 
     /// <summary>
@@ -84,7 +84,7 @@ public sealed partial class Commit
     /// rejection: <see cref="CommitRejection.StorageFull"/> if true,
     /// <see cref="CommitRejection.Overloaded"/> if false.
     /// </param>
-    internal void DeferredMax(DeferredCounts allowed, bool isReserve)
+    internal void LimitDeferred(DeferredCounts allowed, bool isReserve)
     {
         Begin(CommitTag.DeferredMax, KeyArea.Data, (2 * Leb128.BytesMax) + 1);
         AppendNumber((ulong)allowed.Timers);
@@ -99,7 +99,7 @@ public sealed partial class Commit
     /// </summary>
     /// <param name="invocation">Id of the invocation.</param>
     /// <param name="function">Address of the function in UTF-8.</param>
-    internal void WrittenBy(in HistoryId invocation, ReadOnlySpan<byte> function)
+    internal void SetWriter(in HistoryId invocation, ReadOnlySpan<byte> function)
     {
         Begin(CommitTag.Writer, KeyArea.Data, Leb128.BytesMax);
         var bytes =
@@ -116,7 +116,7 @@ public sealed partial class Commit
         _length += function.Length;
     }
 
-    private void AddedCondition()
+    private void CountCondition()
     {
         ConditionCount++;
         ReadsBeforeWrite = true;

@@ -173,7 +173,7 @@ public sealed partial class Commit
     /// <param name="key">The key.</param>
     /// <param name="after">Start of the revision range to remove values from, exclusive.</param>
     /// <param name="until">End of the revision range to remove values from, inclusive.</param>
-    internal void Forget(ReadOnlySpan<byte> key, ulong after, ulong until)
+    internal void EraseHistory(ReadOnlySpan<byte> key, ulong after, ulong until)
     {
         Begin(CommitTag.Forget, KeyArea.Data, key.Length + 32);
         AppendBytes(key);
@@ -215,11 +215,11 @@ public sealed partial class Commit
         EventPosition position
     )
     {
-        AddPlace(tag, function, state, position);
+        AddPosition(tag, function, state, position);
         CompletionCount++;
     }
 
-    private void AddPlace(
+    private void AddPosition(
         CommitTag tag,
         ReadOnlySpan<byte> function,
         EventState state,

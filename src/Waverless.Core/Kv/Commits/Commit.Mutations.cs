@@ -104,7 +104,7 @@ public sealed partial class Commit
     /// <summary>Adds an operation that was read from another commit.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="encoded">Encoded bytes of the operation.</param>
-    internal void Repeat(in CommitOperation operation, ReadOnlySpan<byte> encoded)
+    internal void AddEncoded(in CommitOperation operation, ReadOnlySpan<byte> encoded)
     {
         Reserve(encoded.Length);
         encoded.CopyTo(_buffer.AsSpan(_length));
@@ -114,7 +114,7 @@ public sealed partial class Commit
     }
 
     /// <summary>Copies a condition or mutation from another commit to this commit.</summary>
-    internal void Repeat(in CommitOperation operation)
+    internal void AddEncoded(in CommitOperation operation)
     {
         switch (operation.Tag)
         {

@@ -167,7 +167,7 @@ public sealed partial class Commit
     }
 
     /// <summary>Sets the id that the store uses to detect duplicates of this commit.</summary>
-    internal void Identify(CommandId commandId)
+    internal void SetCommandId(CommandId commandId)
     {
         CommandId = commandId;
         BinaryPrimitives.WriteUInt64LittleEndian(_buffer.AsSpan(8), commandId.Client);
@@ -217,7 +217,7 @@ public sealed partial class Commit
             Mutations = MutationCount,
             Events = EventCount,
             Completions = CompletionCount,
-            Systems = SystemCount,
+            SystemCount = SystemCount,
             ReadsBeforeWrite = ReadsBeforeWrite,
             HasDeadlines = HasDeadlines,
         };
@@ -231,7 +231,7 @@ public sealed partial class Commit
         MutationCount = mark.Mutations;
         EventCount = mark.Events;
         CompletionCount = mark.Completions;
-        SystemCount = mark.Systems;
+        SystemCount = mark.SystemCount;
         ReadsBeforeWrite = mark.ReadsBeforeWrite;
         HasDeadlines = mark.HasDeadlines;
         WriteCount();

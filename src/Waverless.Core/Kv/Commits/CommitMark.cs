@@ -15,7 +15,7 @@ internal readonly struct CommitMark
 
     public int Completions { get; init; }
 
-    public int Systems { get; init; }
+    public int SystemCount { get; init; }
 
     public bool ReadsBeforeWrite { get; init; }
 

@@ -34,7 +34,7 @@ public ref struct CommitOperation
     internal readonly bool ChangesData => Tag.IsMutation() && Area == KeyArea.Data;
 
     /// <summary>Whether the operation refers to a key of the app.</summary>
-    internal readonly bool IsOfData => Tag.HasArea() && Area == KeyArea.Data;
+    internal readonly bool HasDataKey => Tag.HasArea() && Area == KeyArea.Data;
 
     /// <summary>
     /// Store time at which a value expires, in Unix milliseconds. For <c>PutFor</c> and for

@@ -90,11 +90,11 @@ internal sealed class CommitPipeline(
     {
         var began = metrics.Begin();
         var bytes = commit.EncodedBytes - Commit.HeaderBytes;
-        var committing = CommitUnwatchedAsync(app, home, commit, origin, ct);
+        var committing = CommitCoreAsync(app, home, commit, origin, ct);
         return metrics.Watch(app, committing, began, bytes);
     }
 
-    private ValueTask<CommitResult> CommitUnwatchedAsync(
+    private ValueTask<CommitResult> CommitCoreAsync(
         string app,
         PartitionId? home,
         Commit commit,
@@ -122,12 +122,12 @@ internal sealed class CommitPipeline(
         system.AddQuota(commit, snapshot, app);
         if (origin is { Writer: { } writer, Function: { } function } && commit.MutationCount > 0)
         {
-            commit.WrittenBy(writer, function.Utf8Address);
+            commit.SetWriter(writer, function.Utf8Address);
         }
 
         if (delayed > 0 || TimerChange.IsIn(commit))
         {
-            commit.DeferredMax(deferred.For(origin.IsRoot), isReserve: !origin.IsRoot);
+            commit.LimitDeferred(deferred.For(origin.IsRoot), isReserve: !origin.IsRoot);
         }
 
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
@@ -141,7 +141,7 @@ internal sealed class CommitPipeline(
         var committing = engine.CommitAsync(partition, commit, ct);
         if (delayed > 0 || touched is not null)
         {
-            return FollowAsync(committing, finished, touched, origin.Cascade, delayed);
+            return AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
         }
 
         return finished is null ? committing : SettleAsync(committing, finished);
@@ -165,13 +165,13 @@ internal sealed class CommitPipeline(
         CancellationToken ct
     )
     {
-        if (commit.EventCount > 0 && backlog.Refusal(partition.App, isRoot) is { } overloaded)
+        if (commit.EventCount > 0 && backlog.GetRejection(partition.App, isRoot) is { } overloaded)
         {
             return new ValueTask<CommitResult>(overloaded);
         }
 
         commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
-        var forwarded = ForwardedBlobs.Note(partition, commit, blobs.Owners, blobs.Leases);
+        var forwarded = ForwardedBlobs.Track(partition, commit, blobs.Owners, blobs.Leases);
 
         // Delete completed events only in commits without a command id. A commit with a command id
         // may be a retry, and the engine writes nothing for a retry.
@@ -179,11 +179,11 @@ internal sealed class CommitPipeline(
             commit.ConditionCount == 0 && !commit.CommandId.IsPresent
                 ? completions.TakeInto(commit, partition)
                 : null;
-        var isTouched = forwarded.Doomed || blobs.Owners.AreTouchedBy(commit, partition);
+        var isTouched = forwarded.HasDeletionMark || blobs.Owners.AreTouchedBy(commit, partition);
         var touched = isTouched ? partition : default(PartitionId?);
         var committing = engine.CommitAsync(partition, commit, ct);
-        var following = FollowAsync(committing, finished, touched, default, delayed: 0);
-        return forwarded.Named is { } named ? EndLeaseAsync(following, named) : following;
+        var following = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
+        return forwarded.AssignedBlob is { } named ? EndLeaseAsync(following, named) : following;
     }
 
     private async ValueTask<CommitResult> EndLeaseAsync(
@@ -200,7 +200,7 @@ internal sealed class CommitPipeline(
         return result;
     }
 
-    private async ValueTask<CommitResult> FollowAsync(
+    private async ValueTask<CommitResult> AfterCommitAsync(
         ValueTask<CommitResult> committing,
         ICompletions? finished,
         PartitionId? touched,
@@ -234,13 +234,13 @@ internal sealed class CommitPipeline(
 
         if (timers.Count > TimerLimits.TimersPerBatchMax)
         {
-            return KvRefusal.Timers(timers.Count);
+            return KvRejection.Timers(timers.Count);
         }
 
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var change in timers)
         {
-            if (change.Refusal(catalog.Current, app) is { } refused)
+            if (change.Validate(catalog.Current, app) is { } refused)
             {
                 return refused;
             }
@@ -293,7 +293,7 @@ internal sealed class CommitPipeline(
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            if (operation.IsOfData)
+            if (operation.HasDataKey)
             {
                 return PartitionOf(app, operation.Key);
             }
@@ -340,7 +340,7 @@ internal sealed class CommitPipeline(
             var owner = PartitionOf(app, operation.Key);
             if (known && owner != partition)
             {
-                return KvRefusal.CrossPartition(partition, owner);
+                return KvRejection.CrossPartition(partition, owner);
             }
 
             (partition, known) = (owner, true);
@@ -353,7 +353,7 @@ internal sealed class CommitPipeline(
 
         var operations = commit.ConditionCount + commit.MutationCount - commit.SystemCount;
         return operations > limits.BatchOperationsMax || commit.EncodedBytes > limits.BatchBytesMax
-            ? KvRefusal.BatchSize(commit, limits)
+            ? KvRejection.BatchSize(commit, limits)
             : null;
     }
 
@@ -365,11 +365,11 @@ internal sealed class CommitPipeline(
         var isRange = operation.Tag == CommitTag.RequireRangeUnchanged;
         if (!isRange && (uint)(operation.Key.Length - 1) >= (uint)limits.KeyBytesMax)
         {
-            return KvRefusal.KeyLength(operation.Key, limits.KeyBytesMax);
+            return KvRejection.KeyLength(operation.Key, limits.KeyBytesMax);
         }
 
         return operation.Tag.IsPut() && operation.Value.Length > limits.ValueBytesMax
-            ? KvRefusal.ValueLength(operation.Key, operation.Value.Length, limits.ValueBytesMax)
+            ? KvRejection.ValueLength(operation.Key, operation.Value.Length, limits.ValueBytesMax)
             : null;
     }
 
@@ -391,19 +391,19 @@ internal sealed class CommitPipeline(
 
         if (messages.Count > MessageLimits.MessagesMax)
         {
-            return KvRefusal.Messages(messages.Count);
+            return KvRejection.Messages(messages.Count);
         }
 
         foreach (var message in messages)
         {
-            if (MessageRefusal.Of(snapshot, app, origin.Function, message) is { } refused)
+            if (MessageRejection.Of(snapshot, app, origin.Function, message) is { } refused)
             {
                 return refused.ToResult();
             }
 
             var overloaded =
-                backlog.Refusal(message.Resolve(app).App, origin.IsRoot)
-                ?? RefusalOfDelayed(snapshot, app, partition, message, origin.IsRoot);
+                backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
+                ?? CheckDelayedLimit(snapshot, app, partition, message, origin.IsRoot);
             if (overloaded is not null)
             {
                 return overloaded;
@@ -426,7 +426,7 @@ internal sealed class CommitPipeline(
             foreach (var message in messages)
             {
                 var target = message.Resolve(app);
-                profile.SetOff(
+                profile.RecordTrigger(
                     FunctionStatisticsTable.HashOf(target),
                     FrozenHash.Of(target.App),
                     origin.AfterMicros
@@ -445,7 +445,7 @@ internal sealed class CommitPipeline(
     /// The store checks only the commit's own partition. Concurrent commits can exceed the maximum,
     /// so the target partition also enforces a higher, hard limit.
     /// </remarks>
-    private CommitResult? RefusalOfDelayed(
+    private CommitResult? CheckDelayedLimit(
         CatalogSnapshot snapshot,
         string app,
         PartitionId partition,
@@ -466,7 +466,7 @@ internal sealed class CommitPipeline(
 
         var max = deferred.For(isRoot).Messages;
         return work.DeferredIn(home).Messages >= max
-            ? KvRefusal.Delayed(home, max, isReserve: !isRoot)
+            ? KvRejection.Delayed(home, max, isReserve: !isRoot)
             : null;
     }
 
@@ -486,6 +486,6 @@ internal sealed class CommitPipeline(
 
         var before = commit.EventCount;
         new EventMatcher(triggers, partition, commit, completions, origin, nowMs).Run();
-        return commit.EventCount == before ? null : backlog.Refusal(app, origin.IsRoot);
+        return commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot);
     }
 }

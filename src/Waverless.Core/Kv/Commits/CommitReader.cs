@@ -63,29 +63,34 @@ public ref struct CommitReader
     private bool ReadFields(CommitTag tag, scoped ref CommitOperation o) =>
         tag switch
         {
-            CommitTag.RequireRevision or CommitTag.DeleteIfRevision => Key(ref o) && Number(ref o),
-            CommitTag.RequireAbsent or CommitTag.RequirePresent or CommitTag.Delete => Key(ref o),
-            CommitTag.RequireRangeUnchanged => Key(ref o) && Value(ref o) && Number(ref o),
-            CommitTag.Quota => Quota(ref o),
-            CommitTag.DeferredMax => Quota(ref o) && IsReserve(ref o),
-            CommitTag.Writer => Value(ref o),
-            CommitTag.Put => Key(ref o) && Value(ref o),
-            CommitTag.PutUntil or CommitTag.PutFor => Key(ref o)
-                && Value(ref o)
-                && DeadlineMs(ref o)
+            CommitTag.RequireRevision or CommitTag.DeleteIfRevision => ReadKey(ref o)
+                && ReadNumber(ref o),
+            CommitTag.RequireAbsent or CommitTag.RequirePresent or CommitTag.Delete => ReadKey(
+                ref o
+            ),
+            CommitTag.RequireRangeUnchanged => ReadKey(ref o)
+                && ReadValue(ref o)
+                && ReadNumber(ref o),
+            CommitTag.Quota => ReadQuota(ref o),
+            CommitTag.DeferredMax => ReadQuota(ref o) && ReadIsReserve(ref o),
+            CommitTag.Writer => ReadValue(ref o),
+            CommitTag.Put => ReadKey(ref o) && ReadValue(ref o),
+            CommitTag.PutUntil or CommitTag.PutFor => ReadKey(ref o)
+                && ReadValue(ref o)
+                && ReadDeadlineMs(ref o)
                 && o.DeadlineMs > 0,
-            CommitTag.Expire => Key(ref o) && Number(ref o) && DeadlineMs(ref o),
-            CommitTag.Event => Event(ref o),
-            CommitTag.Accept => Accept(ref o),
+            CommitTag.Expire => ReadKey(ref o) && ReadNumber(ref o) && ReadDeadlineMs(ref o),
+            CommitTag.Event => ReadEvent(ref o),
+            CommitTag.Accept => ReadAccept(ref o),
             CommitTag.Complete or CommitTag.Sent or CommitTag.Cursor or CommitTag.RequireEvent =>
-                Completion(ref o),
-            CommitTag.Reschedule => Completion(ref o) && NewDue(ref o) && Value(ref o),
-            CommitTag.Bury => Completion(ref o) && Value(ref o),
-            CommitTag.Forget => Key(ref o) && Number(ref o) && Until(ref o),
+                ReadCompletion(ref o),
+            CommitTag.Reschedule => ReadCompletion(ref o) && ReadNewDue(ref o) && ReadValue(ref o),
+            CommitTag.Bury => ReadCompletion(ref o) && ReadValue(ref o),
+            CommitTag.Forget => ReadKey(ref o) && ReadNumber(ref o) && ReadUntil(ref o),
             _ => false,
         };
 
-    private bool Event(scoped ref CommitOperation o)
+    private bool ReadEvent(scoped ref CommitOperation o)
     {
         if (_rest.IsEmpty || _rest[0] > (byte)EventCondition.RecordWasAbsent)
         {
@@ -94,31 +99,31 @@ public ref struct CommitReader
 
         o.When = (EventCondition)_rest[0];
         _rest = _rest[1..];
-        return Place(ref o)
-            && Peer(ref o)
-            && Function(ref o)
-            && Key(ref o)
-            && Condition(ref o)
-            && Value(ref o);
+        return ReadPosition(ref o)
+            && ReadPeer(ref o)
+            && ReadFunction(ref o)
+            && ReadKey(ref o)
+            && ReadCondition(ref o)
+            && ReadValue(ref o);
     }
 
-    private bool Condition(scoped ref CommitOperation o) =>
+    private bool ReadCondition(scoped ref CommitOperation o) =>
         o.When switch
         {
-            EventCondition.KeyHadRevision or EventCondition.KeyExpired => Number(ref o),
-            EventCondition.RecordWasAbsent => Once(ref o),
+            EventCondition.KeyHadRevision or EventCondition.KeyExpired => ReadNumber(ref o),
+            EventCondition.RecordWasAbsent => ReadOnce(ref o),
             _ => true,
         };
 
-    private bool Once(scoped ref CommitOperation o) =>
-        !o.Key.IsEmpty && DeadlineMs(ref o) && o.DeadlineMs > 0 && Fingerprint(ref o);
+    private bool ReadOnce(scoped ref CommitOperation o) =>
+        !o.Key.IsEmpty && ReadDeadlineMs(ref o) && o.DeadlineMs > 0 && ReadFingerprint(ref o);
 
-    private bool Accept(scoped ref CommitOperation o)
+    private bool ReadAccept(scoped ref CommitOperation o)
     {
         if (
-            !AcceptedWhen(ref o)
-            || !Place(ref o)
-            || !Peer(ref o)
+            !ReadAcceptedWhen(ref o)
+            || !ReadPosition(ref o)
+            || !ReadPeer(ref o)
             || o.PeerApp.IsEmpty
             || !Leb128.TryRead(ref _rest, out var revision)
             || !Leb128.TryRead(ref _rest, out var ordinal)
@@ -129,12 +134,12 @@ public ref struct CommitReader
         }
 
         o.Position = o.Position with { Revision = revision, Ordinal = (int)ordinal };
-        return Function(ref o)
-            && (o.When == EventCondition.Always || (Key(ref o) && Once(ref o)))
-            && Value(ref o);
+        return ReadFunction(ref o)
+            && (o.When == EventCondition.Always || (ReadKey(ref o) && ReadOnce(ref o)))
+            && ReadValue(ref o);
     }
 
-    private bool AcceptedWhen(scoped ref CommitOperation o)
+    private bool ReadAcceptedWhen(scoped ref CommitOperation o)
     {
         if (
             _rest.IsEmpty
@@ -149,10 +154,10 @@ public ref struct CommitReader
         return true;
     }
 
-    private bool Completion(scoped ref CommitOperation o)
+    private bool ReadCompletion(scoped ref CommitOperation o)
     {
         if (
-            !Place(ref o)
+            !ReadPosition(ref o)
             || !Leb128.TryRead(ref _rest, out var revision)
             || !Leb128.TryRead(ref _rest, out var ordinal)
             || ordinal > int.MaxValue
@@ -162,10 +167,10 @@ public ref struct CommitReader
         }
 
         o.Position = o.Position with { Revision = revision, Ordinal = (int)ordinal };
-        return Function(ref o);
+        return ReadFunction(ref o);
     }
 
-    private bool Place(scoped ref CommitOperation o)
+    private bool ReadPosition(scoped ref CommitOperation o)
     {
         if (_rest.Length < 2 || _rest[0] is < (byte)EventState.Ready or > (byte)EventState.Delayed)
         {
@@ -184,7 +189,7 @@ public ref struct CommitReader
         return true;
     }
 
-    private bool Peer(scoped ref CommitOperation o)
+    private bool ReadPeer(scoped ref CommitOperation o)
     {
         if (!Leb128.TryReadBytes(ref _rest, out var app))
         {
@@ -206,51 +211,51 @@ public ref struct CommitReader
         return true;
     }
 
-    private bool Function(scoped ref CommitOperation o)
+    private bool ReadFunction(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryReadBytes(ref _rest, out var function);
         o.Function = function;
         return ok;
     }
 
-    private bool Key(scoped ref CommitOperation o)
+    private bool ReadKey(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryReadBytes(ref _rest, out var key);
         o.Key = key;
         return ok;
     }
 
-    private bool Value(scoped ref CommitOperation o)
+    private bool ReadValue(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryReadBytes(ref _rest, out var value);
         o.Value = value;
         return ok;
     }
 
-    private bool Fingerprint(scoped ref CommitOperation o)
+    private bool ReadFingerprint(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryReadBytes(ref _rest, out var fingerprint);
         o.Fingerprint = fingerprint;
         return ok;
     }
 
-    private bool Number(scoped ref CommitOperation o)
+    private bool ReadNumber(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryRead(ref _rest, out var number);
         o.Number = number;
         return ok;
     }
 
-    private bool Until(scoped ref CommitOperation o)
+    private bool ReadUntil(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryRead(ref _rest, out var until);
         o.Position = new EventPosition(0, 0, until, 0);
         return ok;
     }
 
-    private bool Quota(scoped ref CommitOperation o)
+    private bool ReadQuota(scoped ref CommitOperation o)
     {
-        if (!Number(ref o) || !Leb128.TryRead(ref _rest, out var keys))
+        if (!ReadNumber(ref o) || !Leb128.TryRead(ref _rest, out var keys))
         {
             return false;
         }
@@ -259,7 +264,7 @@ public ref struct CommitReader
         return true;
     }
 
-    private bool IsReserve(scoped ref CommitOperation o)
+    private bool ReadIsReserve(scoped ref CommitOperation o)
     {
         if (_rest.IsEmpty || _rest[0] > 1)
         {
@@ -271,14 +276,14 @@ public ref struct CommitReader
         return true;
     }
 
-    private bool DeadlineMs(scoped ref CommitOperation o)
+    private bool ReadDeadlineMs(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryRead(ref _rest, out var deadline) && deadline <= long.MaxValue;
         o.DeadlineMs = (long)deadline;
         return ok;
     }
 
-    private bool NewDue(scoped ref CommitOperation o)
+    private bool ReadNewDue(scoped ref CommitOperation o)
     {
         var ok = Leb128.TryRead(ref _rest, out var due) && due <= long.MaxValue;
         o.NewDueMs = (long)due;

@@ -18,25 +18,25 @@ internal sealed class EarlyResult
     /// Sets the result before the commit is durable. Called after the store has applied the commit and
     /// announced the events that the commit creates.
     /// </summary>
-    public void Applied(CommitResult result) => _result.TrySetResult(result);
+    public void SetApplied(CommitResult result) => _result.TrySetResult(result);
 
     /// <summary>
     /// Returns the commit's result as soon as the store has applied the commit. If the store reports
     /// no early result, waits until the commit is durable or has failed.
     /// </summary>
     /// <param name="committing">Task that completes when the commit is durable or has failed.</param>
-    public ValueTask<CommitResult> OrEndOf(ValueTask<CommitResult> committing)
+    public ValueTask<CommitResult> WaitAsync(ValueTask<CommitResult> committing)
     {
         if (committing.IsCompletedSuccessfully)
         {
             return committing;
         }
 
-        _ = FollowAsync(committing);
+        _ = ObserveAsync(committing);
         return new ValueTask<CommitResult>(_result.Task);
     }
 
-    private async Task FollowAsync(ValueTask<CommitResult> committing)
+    private async Task ObserveAsync(ValueTask<CommitResult> committing)
     {
         try
         {

@@ -42,7 +42,7 @@ internal readonly ref struct EventMatcher(
 
             foreach (var target in triggers.Find(operation.Key))
             {
-                if (!Starts(target, operation))
+                if (!IsTriggered(target, operation))
                 {
                     continue;
                 }
@@ -57,9 +57,9 @@ internal readonly ref struct EventMatcher(
         }
     }
 
-    private bool IsLikely => commit.ConditionCount == 0 || origin.IsTransaction;
+    private bool IsLikelyToCommit => commit.ConditionCount == 0 || origin.IsTransaction;
 
-    private static bool Starts(TriggerTarget target, in CommitOperation operation) =>
+    private static bool IsTriggered(TriggerTarget target, in CommitOperation operation) =>
         operation.Tag.IsPut() != (target.Trigger.Kind == KeyTriggerKind.Delete);
 
     private static bool IsRepeated(
@@ -103,7 +103,7 @@ internal readonly ref struct EventMatcher(
     private void Append(TriggerTarget target, in CommitOperation operation)
     {
         var function = target.Function;
-        origin.Function?.Profile?.SetOff(target.Hash, target.AppHash, origin.AfterMicros);
+        origin.Function?.Profile?.RecordTrigger(target.Hash, target.AppHash, origin.AfterMicros);
         var isLocal = function.App == partition.App;
         Span<byte> name = stackalloc byte[NameBytesMax];
         var nameBytes = System.Text.Encoding.UTF8.GetBytes(function.Function, name);
@@ -135,9 +135,9 @@ internal readonly ref struct EventMatcher(
             KeyTriggerKind.Delete => EventCondition.KeyWasPresent,
             _ => EventCondition.Always,
         };
-        if (isLocal && commit.EventCount == 0 && IsLikely)
+        if (isLocal && commit.EventCount == 0 && IsLikelyToCommit)
         {
-            completions.Anticipate(partition, name[..nameBytes]);
+            completions.WakeAhead(partition, name[..nameBytes]);
         }
 
         commit.AddEvent(

@@ -18,7 +18,7 @@ internal interface ICompletionSource
     /// </summary>
     /// <param name="partition">Partition of the commit and the event.</param>
     /// <param name="function">Name of the function in UTF-8.</param>
-    void Anticipate(PartitionId partition, ReadOnlySpan<byte> function);
+    void WakeAhead(PartitionId partition, ReadOnlySpan<byte> function);
 }
 
 /// <summary>The processed events that one commit marks as completed.</summary>

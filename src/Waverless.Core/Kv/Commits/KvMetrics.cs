@@ -15,7 +15,7 @@ internal sealed class KvMetrics
     private readonly TimeProvider _time;
     private readonly Histogram<double> _duration;
     private readonly Counter<long> _bytes;
-    private readonly Counter<long> _refused;
+    private readonly Counter<long> _rejected;
     private readonly double _secondsPerTick;
 
     public KvMetrics(IMeterFactory meters, TimeProvider time, MetricLabels labels)
@@ -36,7 +36,7 @@ internal sealed class KvMetrics
             "By",
             "Size of the keys and values that were read or written."
         );
-        _refused = meter.CreateCounter<long>(
+        _rejected = meter.CreateCounter<long>(
             WaverlessTelemetry.CommitsRefused,
             "{commit}",
             "Rejected commits."
@@ -49,7 +49,8 @@ internal sealed class KvMetrics
     public long Begin() => _duration.Enabled ? Math.Max(1, _time.GetTimestamp()) : 0;
 
     /// <summary>Records a completed read of a value.</summary>
-    public void Got(string app, long began, int bytes) => Read(app, "get", began, bytes);
+    public void RecordGet(string app, long began, int bytes) =>
+        RecordRead(app, "get", began, bytes);
 
     /// <summary>Records the metrics of a pending read when the read completes.</summary>
     public ValueTask<KvRead> Watch(string app, long began, ValueTask<KvRead> reading)
@@ -65,12 +66,12 @@ internal sealed class KvMetrics
         }
 
         var read = reading.Result;
-        Got(app, began, read.Length);
+        RecordGet(app, began, read.Length);
         return new ValueTask<KvRead>(read);
     }
 
     /// <summary>Records a completed read of a page.</summary>
-    public void Scanned(string app, long began, KvPage page)
+    public void RecordScan(string app, long began, KvPage page)
     {
         if (began == 0)
         {
@@ -83,7 +84,7 @@ internal sealed class KvMetrics
             bytes += entry.Key.Utf8.Length + entry.Value.Length;
         }
 
-        Read(app, "scan", began, bytes);
+        RecordRead(app, "scan", began, bytes);
     }
 
     /// <summary>Records a commit when it completes, and counts it if it was rejected.</summary>
@@ -94,7 +95,7 @@ internal sealed class KvMetrics
         long bytes
     )
     {
-        if (began == 0 && !_refused.Enabled)
+        if (began == 0 && !_rejected.Enabled)
         {
             return committing;
         }
@@ -105,14 +106,14 @@ internal sealed class KvMetrics
         }
 
         var result = committing.Result;
-        Committed(app, result, began, bytes);
+        RecordCommit(app, result, began, bytes);
         return new ValueTask<CommitResult>(result);
     }
 
     private async ValueTask<KvRead> WatchAsync(string app, ValueTask<KvRead> reading, long began)
     {
         var read = await reading;
-        Got(app, began, read.Length);
+        RecordGet(app, began, read.Length);
         return read;
     }
 
@@ -124,11 +125,11 @@ internal sealed class KvMetrics
     )
     {
         var result = await committing;
-        Committed(app, result, began, bytes);
+        RecordCommit(app, result, began, bytes);
         return result;
     }
 
-    private void Read(string app, string operation, long began, long bytes)
+    private void RecordRead(string app, string operation, long began, long bytes)
     {
         if (began == 0)
         {
@@ -136,16 +137,16 @@ internal sealed class KvMetrics
         }
 
         var label = _labels.App(app);
-        Took(label, operation, began);
+        RecordDuration(label, operation, began);
         Count(label, "read", bytes);
     }
 
-    private void Committed(string app, in CommitResult result, long began, long bytes)
+    private void RecordCommit(string app, in CommitResult result, long began, long bytes)
     {
         var label = _labels.App(app);
         if (began != 0)
         {
-            Took(label, "commit", began);
+            RecordDuration(label, "commit", began);
         }
 
         if (result.IsCommitted)
@@ -155,11 +156,11 @@ internal sealed class KvMetrics
         else if (result.Status == CommitStatus.Rejected)
         {
             var tags = new TagList { { "app", label }, { "reason", Name(result.Rejection) } };
-            _refused.Add(1, tags);
+            _rejected.Add(1, tags);
         }
     }
 
-    private void Took(string app, string operation, long began) =>
+    private void RecordDuration(string app, string operation, long began) =>
         _duration.Record(
             (_time.GetTimestamp() - began) * _secondsPerTick,
             new KeyValuePair<string, object?>("app", app),

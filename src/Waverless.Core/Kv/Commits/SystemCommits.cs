@@ -44,6 +44,6 @@ internal sealed class SystemCommits(
 
     private AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>
         snapshot.Apps.TryGetValue(app, out var deployed)
-            ? deployed.QuotaPerPartition ?? quota?.Share(deployed.Manifest.Partitions)
+            ? deployed.QuotaPerPartition ?? quota?.PerPartition(deployed.Manifest.Partitions)
             : quota;
 }

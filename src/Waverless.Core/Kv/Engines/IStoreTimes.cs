@@ -13,10 +13,10 @@ internal interface IStoreTimes
     /// Returns null if there is none. This method scans the change log, so avoid calling it often.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
-    AheadTimes? FindAhead(PartitionId partition, long momentMs);
+    FutureTimes? FindFutureTimes(PartitionId partition, long momentMs);
 }
 
 /// <summary>Store times of commits that were made while the clock was set to a future time.</summary>
 /// <param name="FirstMs">Store time of the first of these commits in Unix milliseconds.</param>
 /// <param name="LastMs">Latest store time of these commits in Unix milliseconds.</param>
-internal readonly record struct AheadTimes(long FirstMs, long LastMs);
+internal readonly record struct FutureTimes(long FirstMs, long LastMs);

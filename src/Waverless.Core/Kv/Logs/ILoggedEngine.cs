@@ -32,7 +32,7 @@ internal sealed record LogSource
     /// partition, or the outcome of a commit is unknown. The partition rejects all further commits
     /// until it is loaded again.
     /// </summary>
-    public Action<PartitionId, LogOutcome> Lost { get; init; } = static (_, _) => { };
+    public Action<PartitionId, LogOutcome> OnLost { get; init; } = static (_, _) => { };
 
     /// <summary>
     /// Whether continuations run on the caller's task scheduler. Required for simulations.

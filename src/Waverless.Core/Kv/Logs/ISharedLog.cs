@@ -72,12 +72,12 @@ internal interface ILogReader
     /// <summary>Adds a record of the checkpoint. Adding records in key order is faster.</summary>
     /// <param name="key">The key, without the prefix that identifies the partition in a store.</param>
     /// <param name="value">The value.</param>
-    void Record(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+    void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
     /// <summary>
     /// Adds the records of a log entry. They replace earlier records with the same keys.
     /// </summary>
-    void Entry(ReadOnlySpan<byte> records);
+    void AddEntry(ReadOnlySpan<byte> records);
 }
 
 /// <summary>Result of appending to the shared log.</summary>

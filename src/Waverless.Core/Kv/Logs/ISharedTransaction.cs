@@ -17,7 +17,7 @@ internal interface ISharedTransaction
     /// Completes when the database has answered the last statement. Do not close the connection earlier,
     /// because that could cancel a commit that waits for a standby server.
     /// </summary>
-    Task Idle { get; }
+    Task WhenIdle { get; }
 
     /// <summary>
     /// Checks deferred constraints after the function has ended. Sets <see cref="Failure"/> if the

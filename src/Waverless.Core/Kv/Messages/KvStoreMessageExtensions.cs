@@ -85,8 +85,8 @@ public static class KvStoreMessageExtensions
 
     /// <inheritdoc
     /// cref="EnqueueJsonAsync{T}(IKvStore, string, T, JsonTypeInfo{T}, MessageOptions?, CancellationToken)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<CommitResult> EnqueueJsonAsync<T>(
         this IKvStore store,
         string function,
@@ -123,8 +123,8 @@ public static class KvStoreMessageExtensions
 
     /// <inheritdoc
     /// cref="EnqueueJson{T}(KvBatch, string, T, JsonTypeInfo{T}, MessageOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static KvBatch EnqueueJson<T>(
         this KvBatch batch,
         string function,

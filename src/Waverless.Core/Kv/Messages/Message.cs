@@ -36,7 +36,7 @@ internal sealed record Message(
     /// Whether the sender is a workflow. A workflow may call any function that accepts calls or
     /// messages, even if the workflow does not declare that function as a target.
     /// </summary>
-    public bool IsOfWorkflow { get; init; }
+    public bool IsFromWorkflow { get; init; }
 
     /// <summary>
     /// Whether the message is a child workflow's reply to its parent. Other messages increase the

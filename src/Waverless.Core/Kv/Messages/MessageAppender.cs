@@ -97,7 +97,7 @@ internal readonly ref struct MessageAppender(
 
         if (state == EventState.Ready && home == partition && IsFirst)
         {
-            completions.Anticipate(partition, function);
+            completions.WakeAhead(partition, function);
         }
 
         commit.AddEvent(
@@ -121,7 +121,7 @@ internal readonly ref struct MessageAppender(
             ? SHA256.HashData(message.Payload.Span)
             : PayloadFingerprint
                 .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
-                .Meaning;
+                .Normalized;
 
     /// <summary>
     /// Returns whether a message has the same payload as an earlier one with the same idempotency key.

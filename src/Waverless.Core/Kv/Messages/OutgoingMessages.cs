@@ -15,7 +15,7 @@ internal static class OutgoingMessages
     /// A message cannot be delivered, there are too many messages, or the batch has an idempotency
     /// key, which only host code can use.
     /// </exception>
-    public static void Demand(
+    public static void Validate(
         CatalogSnapshot catalog,
         DeployedFunction sender,
         KvBatch batch,
@@ -48,7 +48,7 @@ internal static class OutgoingMessages
 
         foreach (var message in batch.Messages)
         {
-            if (MessageRefusal.Of(catalog, sender.Address.App, sender, message) is { } refused)
+            if (MessageRejection.Of(catalog, sender.Address.App, sender, message) is { } refused)
             {
                 throw new InvocationRefusedException(refused.Status, refused.Reason);
             }

@@ -26,7 +26,7 @@ internal interface IPartitionExport : IDisposable
     bool HasOverflowed { get; }
 
     /// <summary>Number of changed records that have not been read yet.</summary>
-    int TouchedCount { get; }
+    int ChangedCount { get; }
 
     /// <summary>
     /// Reads the next records that existed at the start of the export. Returns false if none are left.
@@ -40,5 +40,5 @@ internal interface IPartitionExport : IDisposable
     /// <param name="into">The list that receives at least one record.</param>
     /// <param name="bytesMax">The approximate maximum size of the records in bytes.</param>
     /// <exception cref="Kv.StorageException">The disk has failed.</exception>
-    bool ReadTouched(List<MovedRecord> into, int bytesMax);
+    bool ReadChanged(List<MovedRecord> into, int bytesMax);
 }

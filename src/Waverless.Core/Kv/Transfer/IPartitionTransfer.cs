@@ -41,18 +41,18 @@ internal interface IPartitionTransfer
     /// Returns the latest revision of a partition, or the default value if the engine does not have
     /// the partition.
     /// </summary>
-    Revision LastOf(PartitionId p);
+    Revision LastRevisionOf(PartitionId p);
 
     /// <summary>Deletes a partition and ends its watches.</summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
     void Delete(PartitionId p);
 
     /// <summary>
-    /// Returns the last value passed to <see cref="Remember"/>, or null if there is none.
+    /// Returns the last value passed to <see cref="SaveNodeState"/>, or null if there is none.
     /// </summary>
-    byte[]? Recall();
+    byte[]? LoadNodeState();
 
     /// <summary>Stores data that the node needs after a restart.</summary>
     /// <exception cref="StorageException">The disk has failed.</exception>
-    void Remember(ReadOnlySpan<byte> note);
+    void SaveNodeState(ReadOnlySpan<byte> note);
 }

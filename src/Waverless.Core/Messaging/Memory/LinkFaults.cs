@@ -19,13 +19,13 @@ internal sealed record LinkFaults
     public double Duplicate { get; init; }
 
     /// <summary>Minimum delay.</summary>
-    public TimeSpan DelayLow { get; init; }
+    public TimeSpan MinDelay { get; init; }
 
     /// <summary>
     /// Maximum delay. Each message has a random delay, so requests can overtake each other. One-way
     /// messages stay in order.
     /// </summary>
-    public TimeSpan DelayHigh { get; init; }
+    public TimeSpan MaxDelay { get; init; }
 
     /// <summary>
     /// Probability that a message is additionally delayed by <see cref="Stall"/>, from 0 to 1.

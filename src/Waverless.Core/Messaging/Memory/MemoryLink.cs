@@ -22,7 +22,7 @@ internal sealed class MemoryLink
     public static bool Happens(double chance, Random random) =>
         chance > 0 && random.NextDouble() < chance;
 
-    public bool Loses(LinkFaults faults, Random random) =>
+    public bool ShouldDrop(LinkFaults faults, Random random) =>
         IsCut || faults.IsCut || Happens(faults.Drop, random);
 
     /// <summary>Returns the arrival time of a message that is sent now.</summary>
@@ -36,10 +36,10 @@ internal sealed class MemoryLink
             now = _freeAt;
         }
 
-        var delay = faults.DelayLow;
-        if (faults.DelayHigh > faults.DelayLow)
+        var delay = faults.MinDelay;
+        if (faults.MaxDelay > faults.MinDelay)
         {
-            delay += (faults.DelayHigh - faults.DelayLow) * random.NextDouble();
+            delay += (faults.MaxDelay - faults.MinDelay) * random.NextDouble();
         }
 
         return now + delay + (Happens(faults.StallChance, random) ? faults.Stall : default);
@@ -49,6 +49,6 @@ internal sealed class MemoryLink
     /// Delays the arrival of a one-way message if necessary, so that one-way messages stay in
     /// order.
     /// </summary>
-    public TimeSpan AfterPosts(TimeSpan arrival) =>
+    public TimeSpan OrderAfterPosts(TimeSpan arrival) =>
         _lastPost = arrival > _lastPost ? arrival : _lastPost;
 }

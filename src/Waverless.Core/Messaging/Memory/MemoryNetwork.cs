@@ -48,7 +48,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     /// Time after which other nodes close their connections to a node that sends nothing, as real
     /// transports do. Null for never.
     /// </summary>
-    public TimeSpan? DeadAfter { get; set; }
+    public TimeSpan? SilenceTimeout { get; set; }
 
     /// <summary>Timeout for connecting to a node that does not respond.</summary>
     public TimeSpan HandshakeTimeout { get; set; } = TimeSpan.FromSeconds(3);
@@ -145,7 +145,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
             transport =>
             {
                 transport.Hang();
-                Notice(transport);
+                ScheduleDisconnect(transport);
             }
         );
 
@@ -170,7 +170,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
                 transport.Close(silently);
                 if (silently)
                 {
-                    Notice(transport);
+                    ScheduleDisconnect(transport);
                 }
             }
         );
@@ -197,27 +197,27 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     }
 
     /// <summary>Notifies all listening transports that <paramref name="peer"/> was closed.</summary>
-    public void ForgetPeer(MemoryTransport peer)
+    public void RemovePeer(MemoryTransport peer)
     {
         foreach (var transport in _listening.Values)
         {
-            transport.ForgetPeer(peer);
+            transport.RemovePeer(peer);
         }
     }
 
     /// <summary>
     /// Sends a message. If the receiver has crashed, the message is refused or lost.
     /// </summary>
-    public void Carry(MemoryPacket packet, Action arrived, Action? refused = null)
+    public void Transmit(MemoryPacket packet, Action arrived, Action? refused = null)
     {
-        if (packet.From.IsClosed && !packet.IsLast)
+        if (packet.From.IsClosed && !packet.IsClose)
         {
             return;
         }
 
-        if (packet.From.IsHung && !packet.IsLast)
+        if (packet.From.IsHung && !packet.IsClose)
         {
-            packet.From.Hold(() => Carry(packet, arrived, refused));
+            packet.From.Hold(() => Transmit(packet, arrived, refused));
             return;
         }
 
@@ -231,7 +231,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
 
         var link = Link(packet.From.Local.Id, packet.To.Local.Id);
         if (
-            packet.Again is { } again
+            packet.Duplicating is { } again
             && MemoryLink.Happens((link.Faults ?? Faults).Duplicate, random)
         )
         {
@@ -247,24 +247,24 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     /// Closes the connections to a silent node after a while, unless the node responds again in the
     /// meantime.
     /// </summary>
-    private void Notice(MemoryTransport silent)
+    private void ScheduleDisconnect(MemoryTransport silent)
     {
-        if (DeadAfter is not { } after)
+        if (SilenceTimeout is not { } after)
         {
             return;
         }
 
-        var silence = silent.Silence;
-        Timeline.At(
+        var silence = silent.ResumeCount;
+        Timeline.Schedule(
             Timeline.Now + after,
             () =>
             {
-                if (silent.Silence != silence || Find(silent.Local) != silent)
+                if (silent.ResumeCount != silence || Find(silent.Local) != silent)
                 {
                     return;
                 }
 
-                silent.IsUnheard = true;
+                silent.IsUnresponsive = true;
                 foreach (var other in _listening.Values.ToArray())
                 {
                     if (other != silent && !other.IsClosed)
@@ -281,7 +281,7 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
         var (from, to) = (packet.From.Local.Id, packet.To.Local.Id);
         var link = Link(from, to);
         var faults = link.Faults ?? Faults;
-        if (link.Loses(faults, random))
+        if (link.ShouldDrop(faults, random))
         {
             return false;
         }
@@ -289,13 +289,13 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
         var at = link.Arrival(faults, Timeline.Now, packet.Bytes, random);
         at += _slow.GetValueOrDefault(from) + _slow.GetValueOrDefault(to);
         var resets = link.Resets;
-        Timeline.At(
-            packet.IsPost ? link.AfterPosts(at) : at,
+        Timeline.Schedule(
+            packet.IsPost ? link.OrderAfterPosts(at) : at,
             () =>
             {
-                if (link.Resets == resets || packet.IsLast)
+                if (link.Resets == resets || packet.IsClose)
                 {
-                    packet.To.Arrive(packet, arrived, refused);
+                    packet.To.Receive(packet, arrived, refused);
                     return;
                 }
 

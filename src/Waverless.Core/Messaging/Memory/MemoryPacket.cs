@@ -16,7 +16,7 @@ internal sealed record MemoryPacket(MemoryTransport From, MemoryTransport To, us
     /// Whether the message signals a closed connection. Such a message is delivered even if its
     /// sender has crashed.
     /// </summary>
-    public bool IsLast { get; init; }
+    public bool IsClose { get; init; }
 
     /// <summary>Called when the message is lost.</summary>
     public Action? Lost { get; init; }
@@ -30,5 +30,5 @@ internal sealed record MemoryPacket(MemoryTransport From, MemoryTransport To, us
     /// <summary>
     /// Called before the message is sent a second time. Null if it must not be duplicated.
     /// </summary>
-    public Action? Again { get; init; }
+    public Action? Duplicating { get; init; }
 }

@@ -26,13 +26,13 @@ internal sealed class MemoryStreams(MemoryNetwork network, MemoryTransportOption
         void Fail(string what) =>
             opened.TrySetException(Failure(TransportErrorCode.Unreachable, from.Local.Id, what));
 
-        network.Timeline.At(
+        network.Timeline.Schedule(
             network.Timeline.Now + options.ConnectTimeout,
             () => Fail($"{address} did not respond within {options.ConnectTimeout}")
         );
         void Break() => Fail($"{address} lost the connection before the stream was open");
 
-        network.Carry(
+        network.Transmit(
             new MemoryPacket(from, to, kind) { Broken = Break },
             () => Accept(from, to, kind, opened, Break),
             () => Fail($"{address} is not listening")
@@ -40,12 +40,12 @@ internal sealed class MemoryStreams(MemoryNetwork network, MemoryTransportOption
         return opened.Task;
     }
 
-    public void Forget(StreamPair pair) => _pairs.Remove(pair);
+    public void Remove(StreamPair pair) => _pairs.Remove(pair);
 
     /// <summary>Aborts all streams to a node because the connection was reset.</summary>
     public void Disconnect(NodeId peer)
     {
-        foreach (var pair in _pairs.Where(pair => pair.Reaches(peer)).ToArray())
+        foreach (var pair in _pairs.Where(pair => pair.HasEndpoint(peer)).ToArray())
         {
             pair.Abort(peer, TransportErrorCode.ConnectionLost);
         }
@@ -91,7 +91,7 @@ internal sealed class MemoryStreams(MemoryNetwork network, MemoryTransportOption
         to.Streams._pairs.Add(pair);
         pair.Begin();
         to.Start(() => ServeAsync(to, pair.AtServer));
-        to.Network.Carry(
+        to.Network.Transmit(
             new MemoryPacket(to, from, kind) { Broken = broken },
             () =>
             {
@@ -111,7 +111,7 @@ internal sealed class MemoryStreams(MemoryNetwork network, MemoryTransportOption
         }
         catch (Exception failure)
         {
-            at.Failed(failure);
+            at.ReportFailure(failure);
             stream.Abort(TransportErrorCode.HandlerFailed);
         }
 

@@ -6,14 +6,14 @@ namespace Waverless.Messaging.Memory;
 /// </summary>
 internal sealed class MemoryTimeline
 {
-    private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _later = new();
+    private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _scheduled = new();
     private readonly TimeProvider _time;
     private readonly Lock _gate;
     private readonly long _start;
     private readonly ITimer _timer;
     private TimeSpan _armed = TimeSpan.MaxValue;
     private long _order;
-    private bool _runs;
+    private bool _isRunning;
 
     public MemoryTimeline(TimeProvider time, Lock gate)
     {
@@ -34,10 +34,10 @@ internal sealed class MemoryTimeline
     /// Schedules an action for a given time. If that time has passed, the action runs as soon as
     /// possible, after all actions with an earlier time.
     /// </summary>
-    public void At(TimeSpan at, Action action)
+    public void Schedule(TimeSpan at, Action action)
     {
-        _later.Enqueue(action, (at, _order++));
-        if (_runs)
+        _scheduled.Enqueue(action, (at, _order++));
+        if (_isRunning)
         {
             return;
         }
@@ -56,21 +56,21 @@ internal sealed class MemoryTimeline
     {
         lock (_gate)
         {
-            _runs = true;
+            _isRunning = true;
             try
             {
-                while (_later.TryPeek(out _, out var next) && next.At <= Now)
+                while (_scheduled.TryPeek(out _, out var next) && next.At <= Now)
                 {
-                    _later.Dequeue()();
+                    _scheduled.Dequeue()();
                 }
             }
             finally
             {
-                _runs = false;
+                _isRunning = false;
             }
 
             _armed = TimeSpan.MaxValue;
-            if (_later.TryPeek(out _, out var later))
+            if (_scheduled.TryPeek(out _, out var later))
             {
                 Arm(later.At);
             }

@@ -12,6 +12,8 @@ internal sealed class MemoryTransport(
     MemoryTransportOptions options
 ) : ITransport
 {
+    private const string CancelledMessage = "did not respond before the request was cancelled";
+
     private readonly HashSet<PendingRequest> _requests = [];
     private readonly HashSet<ServedRequest> _served = [];
     private readonly Dictionary<MemoryTransport, PostLane> _posts = [];
@@ -42,12 +44,12 @@ internal sealed class MemoryTransport(
     public bool IsHung { get; private set; }
 
     /// <summary>Number of times that the node has resumed after a simulated hang.</summary>
-    public int Silence { get; private set; }
+    public int ResumeCount { get; private set; }
 
     /// <summary>
     /// Whether the other nodes have closed their connections to this node because it stopped responding.
     /// </summary>
-    public bool IsUnheard { get; set; }
+    public bool IsUnresponsive { get; set; }
 
     public bool IsClosed { get; private set; }
 
@@ -81,14 +83,16 @@ internal sealed class MemoryTransport(
     {
         lock (network.Gate)
         {
-            if (Refusal(to, message.Body.Length) is { } refusal)
+            if (ValidateSend(to, message.Body.Length) is { } refusal)
             {
                 return new(new TransportReply(refusal));
             }
 
             if (ct.IsCancellationRequested)
             {
-                return new(new TransportReply(Error(to, TransportErrorCode.Cancelled, Gone)));
+                return new(
+                    new TransportReply(Error(to, TransportErrorCode.Cancelled, CancelledMessage))
+                );
             }
 
             if (_requests.Count >= options.RequestsMax)
@@ -100,7 +104,10 @@ internal sealed class MemoryTransport(
             var request = new PendingRequest(this, to);
             _requests.Add(request);
             var timeout = message.Timeout ?? options.Timeout;
-            network.Timeline.At(network.Timeline.Now + timeout, () => TimeOut(request, timeout));
+            network.Timeline.Schedule(
+                network.Timeline.Now + timeout,
+                () => TimeOut(request, timeout)
+            );
             if (ct.CanBeCanceled)
             {
                 request.Registration = ct.Register(() => Cancel(request, to));
@@ -108,14 +115,14 @@ internal sealed class MemoryTransport(
 
             if (FindPeer(to, out var error) is { } peer)
             {
-                Carry(request, message, to, peer);
+                Transmit(request, message, to, peer);
             }
             else
             {
                 request.Fail(error!);
             }
 
-            return new(request.Answer);
+            return new(request.Reply);
         }
     }
 
@@ -129,7 +136,7 @@ internal sealed class MemoryTransport(
         PostLane lane;
         lock (network.Gate)
         {
-            if (Refusal(to, message.Body.Length) is { } refusal)
+            if (ValidateSend(to, message.Body.Length) is { } refusal)
             {
                 return refusal;
             }
@@ -150,9 +157,9 @@ internal sealed class MemoryTransport(
 
         if (!room.IsCompleted)
         {
-            if (!await MayEnterAsync(lane, room, ct))
+            if (!await lane.WaitForSlotAsync(room, ct))
             {
-                return Error(to, TransportErrorCode.Cancelled, Gone);
+                return Error(to, TransportErrorCode.Cancelled, CancelledMessage);
             }
         }
 
@@ -168,7 +175,7 @@ internal sealed class MemoryTransport(
         Task<MemoryTransportStream> opening;
         lock (network.Gate)
         {
-            var refusal = Refusal(to, 0);
+            var refusal = ValidateSend(to, 0);
             if (FindPeer(to, out var error) is not { } peer || refusal is not null)
             {
                 throw new TransportStreamException((refusal ?? error)!);
@@ -199,9 +206,9 @@ internal sealed class MemoryTransport(
             scheduler
         );
 
-    public void Failed(Exception failure) => network.Failed?.Invoke(local.Id, failure);
+    public void ReportFailure(Exception failure) => network.Failed?.Invoke(local.Id, failure);
 
-    public void Forget(PendingRequest request) => _requests.Remove(request);
+    public void Remove(PendingRequest request) => _requests.Remove(request);
 
     /// <summary>Accepts a request. Returns null if too many requests are being handled.</summary>
     public ServedRequest? Serve(PendingRequest request)
@@ -229,8 +236,8 @@ internal sealed class MemoryTransport(
     public void Resume()
     {
         IsHung = false;
-        IsUnheard = false;
-        Silence++;
+        IsUnresponsive = false;
+        ResumeCount++;
         var held = _held.ToArray();
         _held.Clear();
         foreach (var action in held)
@@ -240,7 +247,7 @@ internal sealed class MemoryTransport(
     }
 
     /// <summary>Handles an incoming message.</summary>
-    public void Arrive(MemoryPacket packet, Action arrived, Action? refused)
+    public void Receive(MemoryPacket packet, Action arrived, Action? refused)
     {
         if (IsClosed)
         {
@@ -248,7 +255,7 @@ internal sealed class MemoryTransport(
         }
         else if (IsHung)
         {
-            Hold(() => Arrive(packet, arrived, refused));
+            Hold(() => Receive(packet, arrived, refused));
         }
         else
         {
@@ -271,8 +278,8 @@ internal sealed class MemoryTransport(
         {
             // The node that sent the request detects the connection reset immediately. This node
             // detects the reset only after the network delay.
-            var packet = new MemoryPacket(served.Request.From, this, 0) { IsLast = true };
-            network.Carry(packet, served.Cancel);
+            var packet = new MemoryPacket(served.Request.From, this, 0) { IsClose = true };
+            network.Transmit(packet, served.Cancel);
         }
 
         _streams.Disconnect(peer);
@@ -301,8 +308,8 @@ internal sealed class MemoryTransport(
             if (!silently && request.Served is { } there)
             {
                 // The receiver detects the closed connection and cancels its handler.
-                var packet = new MemoryPacket(this, there.At, 0) { IsLast = true };
-                network.Carry(packet, there.Cancel);
+                var packet = new MemoryPacket(this, there.Receiver, 0) { IsClose = true };
+                network.Transmit(packet, there.Cancel);
             }
         }
 
@@ -311,7 +318,7 @@ internal sealed class MemoryTransport(
             served.Cancel();
             if (!silently)
             {
-                RequestCarrier.Lose(this, served.Request);
+                RequestCarrier.FailAsLost(this, served.Request);
             }
         }
 
@@ -320,7 +327,7 @@ internal sealed class MemoryTransport(
             lane.Close();
         }
 
-        network.ForgetPeer(this);
+        network.RemovePeer(this);
 
         _streams.Close(silently);
         Start(() =>
@@ -335,7 +342,7 @@ internal sealed class MemoryTransport(
     }
 
     /// <summary>Removes the queue of one-way messages to a transport that was closed.</summary>
-    public void ForgetPeer(MemoryTransport peer)
+    public void RemovePeer(MemoryTransport peer)
     {
         if (_posts.Remove(peer, out var lane))
         {
@@ -343,7 +350,7 @@ internal sealed class MemoryTransport(
         }
     }
 
-    private void Carry(
+    private void Transmit(
         PendingRequest request,
         TransportMessage message,
         NodeAddress to,
@@ -351,64 +358,29 @@ internal sealed class MemoryTransport(
     )
     {
         var carrier = new RequestCarrier(network, request, message);
-        if (!peer.IsUnheard)
+        if (!peer.IsUnresponsive)
         {
-            carrier.Carry(peer);
+            carrier.Transmit(peer);
             return;
         }
 
         var handshake = network.HandshakeTimeout;
         var wait = message.ConnectTimeout is { } most && most < handshake ? most : handshake;
-        network.Timeline.At(
+        network.Timeline.Schedule(
             network.Timeline.Now + wait,
             () =>
             {
-                if (peer.IsUnheard)
+                if (peer.IsUnresponsive)
                 {
                     var what = $"did not accept a connection within {wait}";
                     request.Fail(Error(to, TransportErrorCode.Unreachable, what));
                 }
                 else if (!request.IsDone)
                 {
-                    carrier.Carry(peer);
+                    carrier.Transmit(peer);
                 }
             }
         );
-    }
-
-    private const string Gone = "did not respond before the request was cancelled";
-
-    private static async ValueTask<bool> MayEnterAsync(
-        PostLane lane,
-        Task<bool> room,
-        CancellationToken ct
-    )
-    {
-        try
-        {
-            await room.OrCancelledAsync(ct);
-            return true;
-        }
-        catch (OperationCanceledException)
-        {
-            // The cancelled wait may still be granted a slot in the queue. If so, release the slot
-            // immediately.
-            _ = room.ContinueWith(
-                static (entered, state) =>
-                {
-                    var lane = (PostLane)state!;
-                    lock (lane.To.Network.Gate)
-                    {
-                        lane.Leave();
-                    }
-                },
-                lane,
-                CancellationToken.None,
-                TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Current
-            );
-            return false;
-        }
     }
 
     private TransportError? Post(
@@ -422,8 +394,12 @@ internal sealed class MemoryTransport(
         {
             if (!entered || IsClosed)
             {
-                return Refusal(to, 0)
-                    ?? Error(to, TransportErrorCode.ConnectionLost, "stopped while a post waited");
+                return ValidateSend(to, 0)
+                    ?? Error(
+                        to,
+                        TransportErrorCode.ConnectionLost,
+                        "stopped while a message was waiting to be sent"
+                    );
             }
 
             var body = message.Body.ToArray();
@@ -432,9 +408,13 @@ internal sealed class MemoryTransport(
                 Body = body,
                 IsPost = true,
                 Lost = lane.Leave,
-                Again = lane.EnterAgain,
+                Duplicating = lane.EnterDuplicate,
             };
-            network.Carry(packet, () => lane.Arrive(message.Kind, body, message.Trace), lane.Leave);
+            network.Transmit(
+                packet,
+                () => lane.Receive(message.Kind, body, message.Trace),
+                lane.Leave
+            );
             return null;
         }
     }
@@ -449,7 +429,7 @@ internal sealed class MemoryTransport(
         return lane;
     }
 
-    private TransportError? Refusal(NodeAddress to, long bytes) =>
+    private TransportError? ValidateSend(NodeAddress to, long bytes) =>
         IsClosed ? Error(to, TransportErrorCode.Stopped, "was not called: this transport stopped")
         : bytes > options.MessageBytesMax
             ? Error(
@@ -490,10 +470,10 @@ internal sealed class MemoryTransport(
                 return;
             }
 
-            request.Fail(TransportErrorCode.Cancelled, Gone);
+            request.Fail(TransportErrorCode.Cancelled, CancelledMessage);
             if (network.Find(to) is { } peer)
             {
-                network.Carry(new MemoryPacket(this, peer, 0), () => request.Served?.Cancel());
+                network.Transmit(new MemoryPacket(this, peer, 0), () => request.Served?.Cancel());
             }
         }
     }

@@ -8,7 +8,7 @@ namespace Waverless.Messaging.Memory;
 /// </summary>
 internal sealed class PendingRequest(MemoryTransport from, NodeAddress to)
 {
-    private readonly TaskCompletionSource<TransportReply> _answer = new(
+    private readonly TaskCompletionSource<TransportReply> _reply = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
@@ -16,9 +16,9 @@ internal sealed class PendingRequest(MemoryTransport from, NodeAddress to)
 
     public NodeId To => to.Id;
 
-    public Task<TransportReply> Answer => _answer.Task;
+    public Task<TransportReply> Reply => _reply.Task;
 
-    public bool IsDone => _answer.Task.IsCompleted;
+    public bool IsDone => _reply.Task.IsCompleted;
 
     /// <summary>
     /// The request on the receiving node. Null until the request has arrived there.
@@ -38,9 +38,9 @@ internal sealed class PendingRequest(MemoryTransport from, NodeAddress to)
 
     private void Complete(TransportReply reply)
     {
-        if (_answer.TrySetResult(reply))
+        if (_reply.TrySetResult(reply))
         {
-            from.Forget(this);
+            from.Remove(this);
 
             // Does not wait for a running callback, because that callback waits for the lock that
             // is held here.

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using Waverless.Concurrency;
 
 namespace Waverless.Messaging.Memory;
 
@@ -12,7 +13,7 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
 {
     private readonly Queue<TaskCompletionSource<bool>> _waiting = new();
     private readonly Queue<(ushort Kind, byte[] Body, ActivityContext Trace)> _arrived = new();
-    private int _onTheWay;
+    private int _inFlight;
     private bool _isDraining;
     private bool _isClosed;
 
@@ -28,9 +29,9 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
             return Task.FromResult(false);
         }
 
-        if (_onTheWay < from.Options.PostsMax)
+        if (_inFlight < from.Options.PostsMax)
         {
-            _onTheWay++;
+            _inFlight++;
             return Task.FromResult(true);
         }
 
@@ -44,7 +45,37 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
     /// <summary>
     /// Takes a queue slot without waiting. Used when the simulated network duplicates a one-way message.
     /// </summary>
-    public void EnterAgain() => _onTheWay++;
+    public void EnterDuplicate() => _inFlight++;
+
+    /// <summary>Waits until the queue grants a slot. Returns false if the wait is cancelled.</summary>
+    public async ValueTask<bool> WaitForSlotAsync(Task<bool> slot, CancellationToken ct)
+    {
+        try
+        {
+            await slot.OrCancelledAsync(ct);
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            // The cancelled wait may still be granted a slot in the queue. If so, release the slot
+            // immediately.
+            _ = slot.ContinueWith(
+                static (_, state) =>
+                {
+                    var lane = (PostLane)state!;
+                    lock (lane.To.Network.Gate)
+                    {
+                        lane.Leave();
+                    }
+                },
+                this,
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Current
+            );
+            return false;
+        }
+    }
 
     /// <summary>Releases a queue slot after a one-way message was handled, lost or cancelled.</summary>
     public void Leave()
@@ -57,10 +88,10 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
             }
         }
 
-        _onTheWay--;
+        _inFlight--;
     }
 
-    public void Arrive(ushort kind, byte[] body, ActivityContext trace)
+    public void Receive(ushort kind, byte[] body, ActivityContext trace)
     {
         if (_isClosed)
         {
@@ -95,7 +126,7 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
             }
             catch (Exception failure)
             {
-                to.Failed(failure);
+                to.ReportFailure(failure);
             }
 
             lock (to.Network.Gate)

@@ -17,14 +17,14 @@ internal sealed class RequestCarrier
         _message = message with { Body = new ReadOnlySequence<byte>(_body) };
     }
 
-    public void Carry(MemoryTransport peer) =>
-        _network.Carry(
+    public void Transmit(MemoryTransport peer) =>
+        _network.Transmit(
             new MemoryPacket(_request.From, peer, _message.Kind) { Body = _body },
-            () => Arrive(peer),
-            () => Lose(peer, _request)
+            () => Receive(peer),
+            () => FailAsLost(peer, _request)
         );
 
-    private void Arrive(MemoryTransport peer)
+    private void Receive(MemoryTransport peer)
     {
         if (_request.IsDone)
         {
@@ -40,7 +40,7 @@ internal sealed class RequestCarrier
 
         var what = $"{peer.Local} is already handling {peer.Options.ServedMax} requests";
         var error = new TransportError(TransportErrorCode.Overloaded, peer.Local.Id, what);
-        _network.Carry(
+        _network.Transmit(
             new MemoryPacket(peer, _request.From, _message.Kind),
             () => _request.Fail(error)
         );
@@ -69,18 +69,18 @@ internal sealed class RequestCarrier
         lock (_network.Gate)
         {
             peer.End(served);
-            Answer(peer, body, error);
+            SendReply(peer, body, error);
         }
     }
 
-    private void Answer(MemoryTransport peer, byte[]? body, TransportError? error)
+    private void SendReply(MemoryTransport peer, byte[]? body, TransportError? error)
     {
         if (peer.IsClosed || _request.IsDone)
         {
             return;
         }
 
-        _network.Carry(
+        _network.Transmit(
             new MemoryPacket(peer, _request.From, _message.Kind) { Body = body },
             () =>
             {
@@ -109,9 +109,9 @@ internal sealed class RequestCarrier
     /// Fails a request because its receiver has crashed. It is unknown whether the request was
     /// handled.
     /// </summary>
-    public static void Lose(MemoryTransport peer, PendingRequest request) =>
-        peer.Network.Carry(
-            new MemoryPacket(peer, request.From, 0) { IsLast = true },
+    public static void FailAsLost(MemoryTransport peer, PendingRequest request) =>
+        peer.Network.Transmit(
+            new MemoryPacket(peer, request.From, 0) { IsClose = true },
             () => request.Fail(TransportErrorCode.ConnectionLost, "stopped before it responded")
         );
 }

@@ -9,7 +9,7 @@ internal sealed class ServedRequest(MemoryTransport at, PendingRequest request) 
     private readonly CancellationTokenSource _cancellation = new();
     private volatile bool _isDone;
 
-    public MemoryTransport At => at;
+    public MemoryTransport Receiver => at;
 
     public PendingRequest Request => request;
 
@@ -29,11 +29,11 @@ internal sealed class ServedRequest(MemoryTransport at, PendingRequest request) 
     {
         if (!_isDone)
         {
-            at.Start(CancelHere);
+            at.Start(CancelOnReceiver);
         }
     }
 
-    private Task CancelHere()
+    private Task CancelOnReceiver()
     {
         if (!_isDone)
         {

@@ -7,17 +7,17 @@ internal sealed class StreamPair
 {
     private readonly MemoryTransport _client;
     private readonly MemoryTransport _server;
-    private readonly StreamRelay _there;
-    private readonly StreamRelay _back;
+    private readonly StreamRelay _toServer;
+    private readonly StreamRelay _toClient;
     private int _ended;
 
     public StreamPair(MemoryTransport client, MemoryTransport server, ushort kind)
     {
         (_client, _server) = (client, server);
-        _there = new StreamRelay(client, server);
-        _back = new StreamRelay(server, client);
-        AtClient = new MemoryTransportStream(this, client, server, kind, _there, _back);
-        AtServer = new MemoryTransportStream(this, server, client, kind, _back, _there);
+        _toServer = new StreamRelay(client, server);
+        _toClient = new StreamRelay(server, client);
+        AtClient = new MemoryTransportStream(this, client, server, kind, _toServer, _toClient);
+        AtServer = new MemoryTransportStream(this, server, client, kind, _toClient, _toServer);
     }
 
     public MemoryTransportStream AtClient { get; }
@@ -25,12 +25,12 @@ internal sealed class StreamPair
     public MemoryTransportStream AtServer { get; }
 
     /// <summary>Returns whether a node is at one end of the stream.</summary>
-    public bool Reaches(NodeId node) => _client.Local.Id == node || _server.Local.Id == node;
+    public bool HasEndpoint(NodeId node) => _client.Local.Id == node || _server.Local.Id == node;
 
     /// <summary>Starts to transfer bytes.</summary>
     public void Begin()
     {
-        foreach (var relay in new[] { _there, _back })
+        foreach (var relay in new[] { _toServer, _toClient })
         {
             _ = Task.Factory.StartNew(
                 () => RunAsync(relay),
@@ -56,7 +56,7 @@ internal sealed class StreamPair
     public void Close(MemoryStreams whose, bool silently)
     {
         var (gone, other) = whose == _client.Streams ? (_client, _server) : (_server, _client);
-        other.Streams.Forget(this);
+        other.Streams.Remove(this);
         var lost = MemoryStreams.Failure(
             TransportErrorCode.ConnectionLost,
             other.Local.Id,
@@ -65,7 +65,7 @@ internal sealed class StreamPair
         if (silently)
         {
             var timeline = gone.Network.Timeline;
-            timeline.At(timeline.Now + other.Options.IdleTimeout, () => Abort(lost));
+            timeline.Schedule(timeline.Now + other.Options.IdleTimeout, () => Abort(lost));
         }
         else
         {
@@ -75,8 +75,8 @@ internal sealed class StreamPair
 
     private void Abort(TransportStreamException error)
     {
-        _there.Abort(error);
-        _back.Abort(error);
+        _toServer.Abort(error);
+        _toClient.Abort(error);
     }
 
     private async Task RunAsync(StreamRelay relay)
@@ -94,8 +94,8 @@ internal sealed class StreamPair
         {
             lock (_client.Network.Gate)
             {
-                _client.Streams.Forget(this);
-                _server.Streams.Forget(this);
+                _client.Streams.Remove(this);
+                _server.Streams.Remove(this);
             }
         }
     }

@@ -9,13 +9,13 @@ namespace Waverless.Messaging.Memory;
 /// </summary>
 internal sealed class StreamRelay
 {
-    private static readonly TimeSpan Resend = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ResendDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly MemoryTransport _from;
     private readonly MemoryTransport _to;
     private readonly Pipe _written;
     private readonly Pipe _received;
-    private TaskCompletionSource? _onTheWay;
+    private TaskCompletionSource? _inFlight;
     private volatile TransportStreamException? _error;
     private volatile bool _isFinished;
 
@@ -41,7 +41,7 @@ internal sealed class StreamRelay
         _error ??= error;
         _written.Reader.CancelPendingRead();
         _received.Writer.CancelPendingFlush();
-        _onTheWay?.TrySetResult();
+        _inFlight?.TrySetResult();
     }
 
     public async Task RunAsync()
@@ -80,7 +80,7 @@ internal sealed class StreamRelay
         var bytes = read.Buffer.ToArray();
         if (bytes.Length > 0)
         {
-            await TravelAsync(bytes);
+            await TransmitAsync(bytes);
         }
 
         if (_error is not null)
@@ -96,7 +96,7 @@ internal sealed class StreamRelay
     /// <summary>
     /// Waits until the simulated network has delivered the bytes, and sends them again if they are lost.
     /// </summary>
-    private async Task TravelAsync(byte[] bytes)
+    private async Task TransmitAsync(byte[] bytes)
     {
         var network = _from.Network;
         var until = network.Timeline.Now + _from.Options.IdleTimeout;
@@ -108,7 +108,7 @@ internal sealed class StreamRelay
             var isLost = false;
             lock (network.Gate)
             {
-                _onTheWay = arrival;
+                _inFlight = arrival;
                 var packet = new MemoryPacket(_from, _to, 0)
                 {
                     Body = bytes,
@@ -116,10 +116,10 @@ internal sealed class StreamRelay
                     {
                         isLost = true;
                         var timeline = network.Timeline;
-                        timeline.At(timeline.Now + Resend, () => arrival.TrySetResult());
+                        timeline.Schedule(timeline.Now + ResendDelay, () => arrival.TrySetResult());
                     },
                 };
-                network.Carry(packet, () => arrival.TrySetResult());
+                network.Transmit(packet, () => arrival.TrySetResult());
             }
 
             await arrival.Task;

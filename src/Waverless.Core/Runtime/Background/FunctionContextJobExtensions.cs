@@ -86,8 +86,8 @@ public static class FunctionContextJobExtensions
 
     /// <inheritdoc
     /// cref="EnqueueJsonJobAsync{T}(FunctionContext, string, T, JsonTypeInfo{T}, JobOptions?)"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<string> EnqueueJsonJobAsync<T>(
         this FunctionContext context,
         string function,

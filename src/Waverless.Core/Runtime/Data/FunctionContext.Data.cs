@@ -16,10 +16,10 @@ public sealed partial class FunctionContext
     public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(IReadOnlyCollection<KvKey> keys)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        await TakeTurnAsync();
+        await EnterGateAsync();
         try
         {
-            return await _host.GetManyAsync(keys, Waiting);
+            return await _host.GetManyAsync(keys, WaitToken);
         }
         finally
         {
@@ -33,7 +33,7 @@ public sealed partial class FunctionContext
     /// </exception>
     internal async ValueTask WriteAsync(KvBatch batch)
     {
-        await TakeTurnAsync();
+        await EnterGateAsync();
         await CommitOneAsync(batch);
     }
 }

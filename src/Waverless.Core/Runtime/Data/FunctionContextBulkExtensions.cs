@@ -42,8 +42,8 @@ public static class FunctionContextBulkExtensions
 
     /// <inheritdoc
     /// cref="GetManyJsonAsync{T}(FunctionContext, IReadOnlyCollection{KvKey}, JsonTypeInfo{T})"/>
-    [RequiresUnreferencedCode(WebJson.Reflects)]
-    [RequiresDynamicCode(WebJson.Reflects)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static ValueTask<IReadOnlyList<T?>> GetManyJsonAsync<T>(
         this FunctionContext context,
         IReadOnlyCollection<KvKey> keys

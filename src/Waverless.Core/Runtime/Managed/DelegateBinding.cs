@@ -8,18 +8,18 @@ namespace Waverless.Runtime.Managed;
 /// function is added. Parameters that depend on registered services are checked when the node
 /// starts.
 /// </summary>
-[RequiresUnreferencedCode(Reflects)]
-[RequiresDynamicCode(Reflects)]
+[RequiresUnreferencedCode(ReflectionWarning)]
+[RequiresDynamicCode(ReflectionWarning)]
 internal sealed class DelegateBinding
 {
-    public const string Reflects =
+    public const string ReflectionWarning =
         "A delegate's signature and JSON are bound by reflection; use an overload with "
         + "JsonTypeInfo or one that takes a FunctionContext.";
 
     private readonly Delegate _function;
     private readonly FunctionDeclaration _declaration;
     private readonly FunctionParameter[] _parameters;
-    private readonly AnswerBinder _answer;
+    private readonly ResponseBinder _response;
 
     /// <summary>Checks the signature of a delegate.</summary>
     /// <exception cref="SignatureException">The signature is not supported.</exception>
@@ -43,7 +43,7 @@ internal sealed class DelegateBinding
             Check(parameter);
         }
 
-        _answer = AnswerBinding.For(function.Method.ReturnType);
+        _response = ResponseBinding.For(function.Method.ReturnType);
     }
 
     /// <summary>Binds the parameters and returns the function.</summary>
@@ -95,7 +95,7 @@ internal sealed class DelegateBinding
             ],
             payloads.Count == 0 ? -1 : Array.IndexOf(_parameters, payloads[0]),
             payloads,
-            _answer
+            _response
         );
         return _declaration.Bind(
             handler.InvokeAsync,

@@ -11,7 +11,7 @@ internal sealed class DelegateHandler
     private readonly MethodInvoker _invoker;
     private readonly ParameterBinder[] _binders;
     private readonly int _payloadIndex;
-    private readonly AnswerBinder _answer;
+    private readonly ResponseBinder _response;
     private readonly bool _needsBytes;
 
     public DelegateHandler(
@@ -19,13 +19,13 @@ internal sealed class DelegateHandler
         ParameterBinder[] binders,
         int payloadIndex,
         List<FunctionParameter> payloads,
-        AnswerBinder answer
+        ResponseBinder answer
     )
     {
         _function = function;
         _binders = binders;
         _payloadIndex = payloadIndex;
-        _answer = answer;
+        _response = answer;
         _needsBytes = payloads.Exists(payload => payload.Type != typeof(Payload));
         // Uses the delegate's Invoke method, because the target method may have an additional first
         // argument for a closure.
@@ -67,7 +67,7 @@ internal sealed class DelegateHandler
 
         InputRules.ThrowIfInvalid(context);
 
-        return _answer(context, _invoker.Invoke(_function, arguments));
+        return _response(context, _invoker.Invoke(_function, arguments));
     }
 
     [InlineArray(Count)]

@@ -7,8 +7,8 @@ public sealed partial class FunctionBuilder
     private RetryRule Rule(int? attempts, TimeSpan? first, TimeSpan? longest, RetryJitter? jitter)
     {
         CheckRange("number of attempts", attempts ?? 1, 1, RetryRule.AttemptsMost);
-        CheckPause(first);
-        CheckPause(longest);
+        CheckDelay(first);
+        CheckDelay(longest);
         return new RetryRule
         {
             Attempts = attempts,
@@ -18,11 +18,11 @@ public sealed partial class FunctionBuilder
         };
     }
 
-    private void CheckPause(TimeSpan? pause)
+    private void CheckDelay(TimeSpan? pause)
     {
         if (pause < RetryRule.PauseMin || pause > RetryRule.PauseMax)
         {
-            throw Bad($"The retry delay {pause} is out of range; expected 1 ms to 24 h.");
+            throw Invalid($"The retry delay {pause} is out of range; expected 1 ms to 24 h.");
         }
     }
 
@@ -34,7 +34,7 @@ public sealed partial class FunctionBuilder
             : $"{_address.App}/{function}";
         return FunctionAddress.TryParse(address, out var target)
             ? target
-            : throw Bad(
+            : throw Invalid(
                 $"{what} '{function}', which is not a function address; expected "
                     + "'app/function', or the name of a function of the same app."
             );
@@ -45,7 +45,7 @@ public sealed partial class FunctionBuilder
         ArgumentNullException.ThrowIfNull(pattern);
         return KeyTemplate.TryParse(pattern, out var parsed, out var reason)
             ? parsed
-            : throw Bad(
+            : throw Invalid(
                 $"The key pattern '{pattern}' {reason}; expected a pattern such as 'orders_{{}}'."
             );
     }
@@ -54,7 +54,7 @@ public sealed partial class FunctionBuilder
     {
         if (value < min || value > max)
         {
-            throw Bad($"The {what} setting {value} is out of range; expected {min} to {max}.");
+            throw Invalid($"The {what} setting {value} is out of range; expected {min} to {max}.");
         }
     }
 }

@@ -38,12 +38,12 @@ public sealed partial class FunctionBuilder
         {
             if (NameRules.RefuseFunction(name) is { } why)
             {
-                throw Bad($"The former name '{name}' {why}; expected {NameRules.Expected}.");
+                throw Invalid($"The former name '{name}' {why}; expected {NameRules.Expected}.");
             }
 
             if (name == _address.Function)
             {
-                throw Bad($"The former name '{name}' must differ from the current name.");
+                throw Invalid($"The former name '{name}' must differ from the current name.");
             }
 
             _formerNames.Add(name);

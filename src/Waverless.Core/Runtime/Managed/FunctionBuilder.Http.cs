@@ -43,7 +43,9 @@ public sealed partial class FunctionBuilder
     {
         ArgumentNullException.ThrowIfNull(route);
         return RouteSyntax.Read(route, out _) is { } why
-            ? throw Bad($"The route '{route}' {why}; expected a route such as 'orders/{{id:int}}'.")
+            ? throw Invalid(
+                $"The route '{route}' {why}; expected a route such as 'orders/{{id:int}}'."
+            )
             : Add(verb, route);
     }
 
@@ -110,7 +112,7 @@ public sealed partial class FunctionBuilder
     {
         if (!Enum.IsDefined(verb))
         {
-            throw Bad($"'{verb}' is not an HTTP method; expected one of {Verbs}.");
+            throw Invalid($"'{verb}' is not an HTTP method; expected one of {Verbs}.");
         }
 
         var trigger = new HttpTrigger(verb, CallKind.Indirect) { Route = route };

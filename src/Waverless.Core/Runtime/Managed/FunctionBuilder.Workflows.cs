@@ -14,7 +14,7 @@ public sealed partial class FunctionBuilder
     {
         if (_formerNames.Count > 0)
         {
-            throw Bad(
+            throw Invalid(
                 "A workflow cannot have former names, because running workflows are stored under their "
                     + "name. Add the same code under both names until the old workflows have ended."
             );
@@ -22,7 +22,7 @@ public sealed partial class FunctionBuilder
 
         if (_commit == CommitMode.Immediate || _batch is not null)
         {
-            throw Bad(
+            throw Invalid(
                 "A workflow commits its progress together with each message; expected neither "
                     + "Commit(CommitMode.Immediate) nor Batch."
             );

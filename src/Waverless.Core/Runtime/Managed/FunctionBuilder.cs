@@ -77,18 +77,18 @@ public sealed partial class FunctionBuilder
         ArgumentNullException.ThrowIfNull(zone);
         if (!CronSyntax.TryFindZone(zone, out _, out var reason))
         {
-            throw Bad(reason);
+            throw Invalid(reason);
         }
 
         if (!Enum.IsDefined(misfire))
         {
-            throw Bad($"'{misfire}' is not a misfire policy; expected Last, Skip or All.");
+            throw Invalid($"'{misfire}' is not a misfire policy; expected Last, Skip or All.");
         }
 
         var timer =
             TimerSyntax.Parse(schedule, zone)
-            ?? throw Bad(
-                TimerSyntax.Explain(schedule)
+            ?? throw Invalid(
+                TimerSyntax.FindCronError(schedule)
                     ?? $"The timer '{schedule}' is not valid; expected {TimerSyntax.Expected}."
             );
         return Timer(timer with { Misfire = misfire, MayOverlap = mayOverlap });
@@ -101,7 +101,7 @@ public sealed partial class FunctionBuilder
         ArgumentNullException.ThrowIfNull(timer);
         if (_timer is not null)
         {
-            throw Bad("It has two timers; expected one.");
+            throw Invalid("It has two timers; expected one.");
         }
 
         _timer = timer;
@@ -179,7 +179,7 @@ public sealed partial class FunctionBuilder
     {
         if (timeout < FunctionLimits.TimeoutMin || timeout > FunctionLimits.TimeoutMax)
         {
-            throw Bad($"The timeout {timeout} is out of range; expected 1 ms to 24 h.");
+            throw Invalid($"The timeout {timeout} is out of range; expected 1 ms to 24 h.");
         }
 
         _limits = _limits with { Timeout = timeout };
@@ -224,7 +224,7 @@ public sealed partial class FunctionBuilder
     {
         if (!Enum.IsDefined(mode))
         {
-            throw Bad($"'{mode}' is not a commit mode; expected Atomic or Immediate.");
+            throw Invalid($"'{mode}' is not a commit mode; expected Atomic or Immediate.");
         }
 
         _commit = mode;
@@ -243,7 +243,7 @@ public sealed partial class FunctionBuilder
     {
         if (!Enum.IsDefined(mode))
         {
-            throw Bad($"'{mode}' is not an isolation mode; expected Serializable or Snapshot.");
+            throw Invalid($"'{mode}' is not an isolation mode; expected Serializable or Snapshot.");
         }
 
         _isolation = mode;
@@ -290,7 +290,7 @@ public sealed partial class FunctionBuilder
     {
         if (error is < ErrorClass.Failed or > ErrorClass.BadPayload)
         {
-            throw Bad($"Errors of the class '{error}' cannot be retried.");
+            throw Invalid($"Errors of the class '{error}' cannot be retried.");
         }
 
         _retry = _retry with
@@ -306,7 +306,7 @@ public sealed partial class FunctionBuilder
     {
         if (!Enum.IsDefined(policy))
         {
-            throw Bad($"'{policy}' is not a valid policy; expected DeadLetter or Park.");
+            throw Invalid($"'{policy}' is not a valid policy; expected DeadLetter or Park.");
         }
 
         _onPoison = policy;
@@ -327,7 +327,7 @@ public sealed partial class FunctionBuilder
         CheckRange("batch", events, 1, FunctionBatch.EventsMax);
         if (within < TimeSpan.Zero || within > FunctionBatch.WithinMax)
         {
-            throw Bad($"The batch delay {within} is out of range; expected 0 s to 1 min.");
+            throw Invalid($"The batch delay {within} is out of range; expected 0 s to 1 min.");
         }
 
         _batch = events > 1 ? new FunctionBatch(events, within) : null;
@@ -344,7 +344,7 @@ public sealed partial class FunctionBuilder
     {
         if (!Enum.IsDefined(mode))
         {
-            throw Bad($"'{mode}' is not a history mode; expected Off, Metadata or Full.");
+            throw Invalid($"'{mode}' is not a history mode; expected Off, Metadata or Full.");
         }
 
         _history = mode;
@@ -366,7 +366,7 @@ public sealed partial class FunctionBuilder
         {
             if (string.IsNullOrWhiteSpace(field))
             {
-                throw Bad("The name of a sensitive field must not be empty.");
+                throw Invalid("The name of a sensitive field must not be empty.");
             }
 
             if (!_sensitive.Contains(field, StringComparer.Ordinal))
@@ -469,6 +469,6 @@ public sealed partial class FunctionBuilder
         return this;
     }
 
-    private ArgumentException Bad(string reason) =>
+    private ArgumentException Invalid(string reason) =>
         new($"The function '{_address}' cannot be added. {reason}");
 }

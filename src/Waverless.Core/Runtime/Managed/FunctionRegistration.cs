@@ -34,8 +34,8 @@ internal sealed class FunctionRegistration
     /// <exception cref="ArgumentException">
     /// The address, the configuration or the signature is not valid.
     /// </exception>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
-    [RequiresDynamicCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     public static FunctionRegistration ForDelegate(
         string address,
         Delegate handler,
@@ -58,7 +58,7 @@ internal sealed class FunctionRegistration
         }
         catch (SignatureException e)
         {
-            throw Bad(declaration, e.Message, e);
+            throw Invalid(declaration, e.Message, e);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class FunctionRegistration
         return ForInput(
             address,
             input,
-            (payload, context) => Answer.OfTaskAsync(handler(payload, context)),
+            (payload, context) => FunctionResults.OfTaskAsync(handler(payload, context)),
             configure
         );
     }
@@ -184,7 +184,7 @@ internal sealed class FunctionRegistration
         var declaration = SensitiveMembers.AddTo(FunctionDeclaration.Of(address, configure), input);
         if (declaration.Manifest.IsStartedByKeysOnly)
         {
-            throw Bad(declaration, KeyPayload.Explain(typeof(TIn)));
+            throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)));
         }
 
         return new FunctionRegistration(
@@ -196,7 +196,7 @@ internal sealed class FunctionRegistration
         );
     }
 
-    private static ArgumentException Bad(
+    private static ArgumentException Invalid(
         FunctionDeclaration declaration,
         string why,
         Exception? cause = null

@@ -61,20 +61,20 @@ internal static class InvocationOutcome
         {
             if (failure.Status != InvocationStatus.Conflict)
             {
-                environment.Log.FunctionThrew(Shown(exception, call), call.Address, call.Id);
+                environment.Log.FunctionThrew(MaskSecrets(exception, call), call.Address, call.Id);
             }
 
-            return InvocationResult.Fail(failure.Status, failure.Reason).Naming(call.Address);
+            return InvocationResult.Fail(failure.Status, failure.Reason).WithFunction(call.Address);
         }
 
-        environment.Log.FunctionThrew(Shown(exception, call), call.Address, call.Id);
+        environment.Log.FunctionThrew(MaskSecrets(exception, call), call.Address, call.Id);
         return InvocationResult.Fail(
             InvocationStatus.Failed,
             $"'{call.Address}' threw {exception.GetType().Name}: {exception.Message}"
         );
     }
 
-    private static Exception Shown(Exception exception, Invocation call) =>
+    private static Exception MaskSecrets(Exception exception, Invocation call) =>
         InvocationSecrets.Of(call)?.Mask(exception) ?? exception;
 
     private static InvocationResult TimedOut(Invocation call) =>
@@ -82,7 +82,7 @@ internal static class InvocationOutcome
             InvocationStatus.TimedOut,
             $"'{call.Address}' did not end before its deadline. The function's timeout is "
                 + $"{call.Function.Limits.Timeout}."
-                + call.BlockedText
+                + call.WaitReasonText
         );
 
     private static InvocationResult Cancelled(Invocation call) =>

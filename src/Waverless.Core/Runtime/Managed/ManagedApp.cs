@@ -45,7 +45,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     {
         ArgumentNullException.ThrowIfNull(call);
         ArgumentNullException.ThrowIfNull(host);
-        if (InvocationOutcome.OfInterrupt(call, call.Began, ct) is { } interrupted)
+        if (InvocationOutcome.OfInterrupt(call, call.StartTimestamp, ct) is { } interrupted)
         {
             return interrupted;
         }
@@ -85,7 +85,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 var running = pending.AsTask();
                 var isLeft =
                     await IsInterruptedAsync(running, context)
-                    && await IsLeftBehindAsync(running, context, ct);
+                    && await ShouldAbandonAsync(running, context, ct);
                 leftBehind = isLeft ? running : null;
                 result = leftBehind is null
                     ? await running
@@ -100,7 +100,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         await context.CloseAsync();
         if (leftBehind is not null)
         {
-            _ = LeaveBehindAsync(leftBehind, context, result.Status);
+            _ = AbandonAsync(leftBehind, context, result.Status);
         }
         else if (context.Transaction is { } transaction && host is ITransactionHost committing)
         {
@@ -174,14 +174,14 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     /// Waits for a function whose token was cancelled. Returns true if the invocation must end
     /// although the function is still running.
     /// </summary>
-    private async ValueTask<bool> IsLeftBehindAsync(
+    private async ValueTask<bool> ShouldAbandonAsync(
         Task running,
         FunctionContext context,
         CancellationToken ct
     )
     {
         var call = context.Call;
-        if (!ct.IsCancellationRequested && call.IsOfEvent)
+        if (!ct.IsCancellationRequested && call.IsEventTriggered)
         {
             await environment.Overdue.WaitAsync(running, call, ct);
             return !running.IsCompleted;
@@ -192,20 +192,16 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         var mayCleanUp = ct.IsCancellationRequested
             ? call.Run is { IsCancelled: true }
             : context.ObservesCancellation;
-        return !mayCleanUp || !await environment.Overdue.HasEndedSoonAsync(running);
+        return !mayCleanUp || !await environment.Overdue.TryWaitForEndAsync(running);
     }
 
-    private async Task LeaveBehindAsync(
-        Task running,
-        FunctionContext context,
-        InvocationStatus status
-    )
+    private async Task AbandonAsync(Task running, FunctionContext context, InvocationStatus status)
     {
         var call = context.Call;
         var count = Interlocked.Increment(ref _abandoned);
         try
         {
-            if (!await environment.Overdue.HasEndedSoonAsync(running))
+            if (!await environment.Overdue.TryWaitForEndAsync(running))
             {
                 environment.Log.FunctionAbandoned(call.Address, call.Id, status, count);
             }

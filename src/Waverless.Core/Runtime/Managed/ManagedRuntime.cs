@@ -11,7 +11,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
     private readonly FrozenDictionary<FunctionAddress, FunctionRegistration> _registrations;
     private readonly FrozenSet<string> _apps;
     private readonly ManagedEnvironment _environment;
-    private readonly IServiceProviderIsService? _known;
+    private readonly IServiceProviderIsService? _knownServices;
 
     /// <summary>Creates the runtime of a host.</summary>
     /// <param name="registrations">Functions that the host has added.</param>
@@ -31,7 +31,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         _registrations = all.ToFrozenDictionary(registration => registration.Address);
         _apps = all.Select(registration => registration.Address.App)
             .ToFrozenSet(StringComparer.Ordinal);
-        _known = services.GetService<IServiceProviderIsService>();
+        _knownServices = services.GetService<IServiceProviderIsService>();
         _environment = new ManagedEnvironment(
             services.GetRequiredService<IServiceScopeFactory>(),
             time,
@@ -41,8 +41,8 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         )
         {
             Results = services.GetService<HostResults>() ?? new HostResults(),
-            HasClients = _known?.IsService(typeof(Invocations.FunctionCaller)) == true,
-            HasTransactions = _known?.IsService(typeof(ITransactionScope)) == true,
+            HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
+            HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
         };
     }
 
@@ -78,7 +78,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
 
             try
             {
-                bound[i] = registration.Bind(_known);
+                bound[i] = registration.Bind(_knownServices);
             }
             catch (SignatureException e)
             {

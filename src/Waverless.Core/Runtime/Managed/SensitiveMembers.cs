@@ -30,7 +30,7 @@ internal static class SensitiveMembers
     /// Copies a function declaration and adds the sensitive parameters of a method to the copy.
     /// Also adds the sensitive members of the method's parameter types and return type.
     /// </summary>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     public static FunctionDeclaration AddTo(FunctionDeclaration declaration, MethodInfo method)
     {
         var names = new List<string>();
@@ -94,7 +94,7 @@ internal static class SensitiveMembers
         }
     }
 
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     private static void Find(Type type, List<string> names, HashSet<Type> seen)
     {
         if (!seen.Add(type))

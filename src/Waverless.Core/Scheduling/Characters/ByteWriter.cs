@@ -6,37 +6,37 @@ namespace Waverless.Scheduling.Characters;
 /// <summary>Writes to a buffer. Each method returns false if the buffer is full.</summary>
 internal ref struct ByteWriter(Span<byte> room)
 {
-    private readonly Span<byte> _room = room;
+    private readonly Span<byte> _buffer = room;
 
     /// <summary>Number of bytes written. Callers can reset it to undo writes.</summary>
     public int Position { get; set; }
 
-    public bool TryByte(byte value)
+    public bool TryWriteByte(byte value)
     {
-        if (Position == _room.Length)
+        if (Position == _buffer.Length)
         {
             return false;
         }
 
-        _room[Position++] = value;
+        _buffer[Position++] = value;
         return true;
     }
 
-    public bool TryNumber(ulong value)
+    public bool TryWriteNumber(ulong value)
     {
         Span<byte> bytes = stackalloc byte[Leb128.BytesMax];
         var length = Leb128.Write(bytes, value);
         return TryCopy(bytes[..length]);
     }
 
-    public bool TryHash(ulong value)
+    public bool TryWriteHash(ulong value)
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, value);
         return TryCopy(bytes);
     }
 
-    public bool TrySingle(float value)
+    public bool TryWriteSingle(float value)
     {
         Span<byte> bytes = stackalloc byte[sizeof(float)];
         BinaryPrimitives.WriteSingleLittleEndian(bytes, value);
@@ -45,12 +45,12 @@ internal ref struct ByteWriter(Span<byte> room)
 
     private bool TryCopy(scoped ReadOnlySpan<byte> bytes)
     {
-        if (_room.Length - Position < bytes.Length)
+        if (_buffer.Length - Position < bytes.Length)
         {
             return false;
         }
 
-        bytes.CopyTo(_room[Position..]);
+        bytes.CopyTo(_buffer[Position..]);
         Position += bytes.Length;
         return true;
     }

@@ -20,11 +20,11 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     /// <summary>
     /// Number of <see cref="Measure"/> values, not counting <see cref="Measure.Edge"/>.
     /// </summary>
-    public const int Measures = (int)Measure.Edge;
+    public const int MeasureCount = (int)Measure.Edge;
 
     private readonly Series[] _series = NewSeries();
     private Edge[] _edges = [];
-    private FunctionStatisticsSnapshot _now = FunctionStatisticsSnapshot.Nothing;
+    private FunctionStatisticsSnapshot _current = FunctionStatisticsSnapshot.Empty;
 
     public ulong Hash => hash;
 
@@ -34,7 +34,7 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     /// Whether this profile was removed from the <see cref="FunctionStatisticsTable"/>. Values recorded
     /// after the removal are lost.
     /// </summary>
-    public bool IsForgotten { get; set; }
+    public bool IsRemoved { get; set; }
 
     /// <summary>Timestamp of the last recorded or received value.</summary>
     public long LastSeen { get; set; }
@@ -46,10 +46,10 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     /// The current statistics for schedulers. The object is replaced as a whole, so readers see
     /// consistent values.
     /// </summary>
-    public FunctionStatisticsSnapshot Now
+    public FunctionStatisticsSnapshot Current
     {
-        get => Volatile.Read(ref _now);
-        set => Volatile.Write(ref _now, value);
+        get => Volatile.Read(ref _current);
+        set => Volatile.Write(ref _current, value);
     }
 
     /// <summary>
@@ -64,14 +64,14 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     public void Record(Measure measure, long value) => _series[(int)measure].Record(value);
 
     /// <summary>Records that this function has triggered another one.</summary>
-    public void SetOff(ulong target, ulong targetApp, long afterMicros) =>
-        Edge(target, targetApp)?.Delay.Record(afterMicros);
+    public void RecordTrigger(ulong target, ulong targetApp, long afterMicros) =>
+        GetOrAddEdge(target, targetApp)?.Delay.Record(afterMicros);
 
     /// <summary>
     /// Gets or creates the statistics for runs of <paramref name="target"/> that this function
     /// triggers. Returns null if <see cref="EdgesMax"/> other targets are already tracked.
     /// </summary>
-    public Edge? Edge(ulong target, ulong targetApp)
+    public Edge? GetOrAddEdge(ulong target, ulong targetApp)
     {
         while (true)
         {
@@ -95,7 +95,7 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
 
     private static Series[] NewSeries()
     {
-        var series = new Series[Measures];
+        var series = new Series[MeasureCount];
         for (var i = 0; i < series.Length; i++)
         {
             series[i] = new Series();

@@ -25,7 +25,7 @@ internal sealed class FunctionStatisticsCodec
     {
         var writer = new ByteWriter(room);
         var profiles = table
-            .Profiles.Where(HasNews)
+            .Profiles.Where(HasUnsent)
             .OrderBy(profile => profile.Hash - _turn)
             .ToList();
         foreach (var profile in profiles)
@@ -58,9 +58,9 @@ internal sealed class FunctionStatisticsCodec
         while (!from.IsEmpty)
         {
             if (
-                !TryHash(ref from, out var hash)
-                || !TryHash(ref from, out var app)
-                || !TryByte(ref from, out var measure)
+                !TryReadHash(ref from, out var hash)
+                || !TryReadHash(ref from, out var app)
+                || !TryReadByte(ref from, out var measure)
                 || measure > (byte)Measure.Edge
             )
             {
@@ -70,25 +70,28 @@ internal sealed class FunctionStatisticsCodec
             var profile = into?.Of(hash, app);
             if (profile is not null)
             {
-                into!.Seen(profile);
+                into!.MarkSeen(profile);
             }
 
             Histogram? histogram;
             if (measure == (byte)Measure.Edge)
             {
-                if (!TryHash(ref from, out var target) || !TryHash(ref from, out var targetApp))
+                if (
+                    !TryReadHash(ref from, out var target)
+                    || !TryReadHash(ref from, out var targetApp)
+                )
                 {
                     return false;
                 }
 
-                histogram = profile?.Edge(target, targetApp)?.Delay.All;
+                histogram = profile?.GetOrAddEdge(target, targetApp)?.Delay.All;
             }
             else
             {
                 histogram = profile?[(Measure)measure].All;
             }
 
-            if (!TryCounts(ref from, histogram))
+            if (!TryReadCounts(ref from, histogram))
             {
                 return false;
             }
@@ -97,11 +100,11 @@ internal sealed class FunctionStatisticsCodec
         return true;
     }
 
-    private static bool HasNews(FunctionProfile profile)
+    private static bool HasUnsent(FunctionProfile profile)
     {
-        for (var i = 0; i < FunctionProfile.Measures; i++)
+        for (var i = 0; i < FunctionProfile.MeasureCount; i++)
         {
-            if (profile[(Measure)i].Tally is { HasNews: true })
+            if (profile[(Measure)i].Tally is { HasUnsent: true })
             {
                 return true;
             }
@@ -109,7 +112,7 @@ internal sealed class FunctionStatisticsCodec
 
         foreach (var edge in profile.Edges)
         {
-            if (edge.Delay.Tally is { HasNews: true })
+            if (edge.Delay.Tally is { HasUnsent: true })
             {
                 return true;
             }
@@ -120,7 +123,7 @@ internal sealed class FunctionStatisticsCodec
 
     private static bool TryWrite(ref ByteWriter writer, FunctionProfile profile)
     {
-        for (var i = 0; i < FunctionProfile.Measures; i++)
+        for (var i = 0; i < FunctionProfile.MeasureCount; i++)
         {
             if (!TryWrite(ref writer, profile, (Measure)i, null, profile[(Measure)i].Tally))
             {
@@ -147,25 +150,25 @@ internal sealed class FunctionStatisticsCodec
         Tally? tally
     )
     {
-        if (tally is not { HasNews: true })
+        if (tally is not { HasUnsent: true })
         {
             return true;
         }
 
         var start = writer.Position;
         var fits =
-            writer.TryHash(profile.Hash)
-            && writer.TryHash(profile.App)
-            && writer.TryByte((byte)measure)
-            && (edge is null || (writer.TryHash(edge.Target) && writer.TryHash(edge.App)))
-            && tally.TryTell(ref writer);
+            writer.TryWriteHash(profile.Hash)
+            && writer.TryWriteHash(profile.App)
+            && writer.TryWriteByte((byte)measure)
+            && (edge is null || (writer.TryWriteHash(edge.Target) && writer.TryWriteHash(edge.App)))
+            && tally.TryWriteUnsent(ref writer);
         writer.Position = fits ? writer.Position : start;
         return fits;
     }
 
-    private static bool TryCounts(ref ReadOnlySpan<byte> from, Histogram? into)
+    private static bool TryReadCounts(ref ReadOnlySpan<byte> from, Histogram? into)
     {
-        if (!TryByte(ref from, out var count))
+        if (!TryReadByte(ref from, out var count))
         {
             return false;
         }
@@ -174,7 +177,7 @@ internal sealed class FunctionStatisticsCodec
         for (var i = 0; i < count; i++)
         {
             if (
-                !TryByte(ref from, out var distance)
+                !TryReadByte(ref from, out var distance)
                 || !Leb128.TryRead(ref from, out var values)
                 || (bucket += distance) >= LogBuckets.Count
             )
@@ -182,13 +185,13 @@ internal sealed class FunctionStatisticsCodec
                 return false;
             }
 
-            into?.Add(bucket, Math.Min(values, CharacterLimits.CountMax));
+            into?.Add(bucket, Math.Min(values, StatisticsLimits.CountMax));
         }
 
         return true;
     }
 
-    private static bool TryByte(ref ReadOnlySpan<byte> from, out byte value)
+    private static bool TryReadByte(ref ReadOnlySpan<byte> from, out byte value)
     {
         value = from.IsEmpty ? (byte)0 : from[0];
         if (from.IsEmpty)
@@ -200,7 +203,7 @@ internal sealed class FunctionStatisticsCodec
         return true;
     }
 
-    private static bool TryHash(ref ReadOnlySpan<byte> from, out ulong value)
+    private static bool TryReadHash(ref ReadOnlySpan<byte> from, out ulong value)
     {
         if (!BinaryPrimitives.TryReadUInt64LittleEndian(from, out value))
         {

@@ -3,7 +3,7 @@ namespace Waverless.Scheduling.Characters;
 /// <summary>The current statistics of a function. Immutable.</summary>
 internal sealed record FunctionStatisticsSnapshot
 {
-    public static FunctionStatisticsSnapshot Nothing { get; } = new();
+    public static FunctionStatisticsSnapshot Empty { get; } = new();
 
     /// <summary>
     /// Mean values for schedulers. <see cref="FunctionCharacter.IsStateless"/> is not set, because
@@ -12,7 +12,7 @@ internal sealed record FunctionStatisticsSnapshot
     public FunctionCharacter Means { get; init; }
 
     /// <summary>95th percentile of the run time in milliseconds.</summary>
-    public float RunMsHigh { get; init; }
+    public float RunMsP95 { get; init; }
 
     /// <summary>Mean size of the payload in bytes.</summary>
     public float PayloadBytes { get; init; }

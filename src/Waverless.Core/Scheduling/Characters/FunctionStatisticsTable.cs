@@ -8,8 +8,8 @@ namespace Waverless.Scheduling.Characters;
 
 /// <summary>
 /// The statistics about functions that a node has measured or received from other nodes. Lookups
-/// and recording are thread-safe. <see cref="Fold"/>, <see cref="Tell"/> and <see cref="Hear"/>
-/// must not run at the same time.
+/// and recording are thread-safe. <see cref="Fold"/>, <see cref="WriteReport"/> and
+/// <see cref="TryMergeReport"/> must not run at the same time.
 /// </summary>
 internal sealed class FunctionStatisticsTable(TimeProvider time)
 {
@@ -25,10 +25,10 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     private const float RunsMin = 3;
 
     private readonly ConcurrentDictionary<ulong, FunctionProfile> _profiles = new();
-    private readonly FunctionStatisticsCodec _news = new();
+    private readonly FunctionStatisticsCodec _codec = new();
     private float _coldStartMs;
     private float _runMs;
-    private long _faded = time.GetTimestamp();
+    private long _decayedAt = time.GetTimestamp();
 
     /// <summary>
     /// Speed of this node relative to the cluster's average. Recorded times are converted to those
@@ -59,7 +59,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     }
 
     /// <summary>Adds a completed invocation to the statistics of its function.</summary>
-    public void Ended(in InvocationEnd end)
+    public void RecordRun(in InvocationEnd end)
     {
         // The duration of an HTTP exchange depends on the client and not on the function.
         if (end.Function.Profile is not { } profile || end.Call.Exchange is not null)
@@ -67,9 +67,9 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
             return;
         }
 
-        if (end.IsCold && profile.Now is { Runs: > 0, Means.RunMs: var usualMs })
+        if (end.IsCold && profile.Current is { Runs: > 0, Means.RunMs: var usualMs })
         {
-            StartedCold(end.Function.Address.App, Math.Max(0, end.Micros - (usualMs * 1000)));
+            RecordColdStart(end.Function.Address.App, Math.Max(0, end.Micros - (usualMs * 1000)));
         }
         else
         {
@@ -86,7 +86,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     }
 
     /// <summary>Records the additional time of a cold start.</summary>
-    public void StartedCold(string app, double micros) =>
+    public void RecordColdStart(string app, double micros) =>
         OfApp(app)?.Record(Measure.ColdStart, (long)(micros * Speed));
 
     public bool TryFind(ulong hash, [NotNullWhen(true)] out FunctionProfile? profile) =>
@@ -98,15 +98,15 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     public FunctionCharacter CharacterOf(FunctionAddress function, bool isStateless)
     {
         var means = _profiles.TryGetValue(HashOf(function), out var profile)
-            ? profile.Now.Means
+            ? profile.Current.Means
             : default;
-        return Guessed(means) with { IsStateless = isStateless };
+        return WithDefaults(means) with { IsStateless = isStateless };
     }
 
     /// <summary>
     /// Replaces unknown run times and cold start times with the means of all functions.
     /// </summary>
-    public FunctionCharacter Guessed(in FunctionCharacter known) =>
+    public FunctionCharacter WithDefaults(in FunctionCharacter known) =>
         known with
         {
             RunMs = known.RunMs > 0 ? known.RunMs : _runMs,
@@ -119,12 +119,12 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     public void Fold()
     {
         var now = time.GetTimestamp();
-        var sinceFade = time.GetElapsedTime(_faded, now).TotalSeconds;
-        var factor = (float)Math.Pow(0.5, sinceFade / CharacterLimits.HalfLifeSeconds);
-        _faded = now;
+        var sinceFade = time.GetElapsedTime(_decayedAt, now).TotalSeconds;
+        var factor = (float)Math.Pow(0.5, sinceFade / StatisticsLimits.HalfLifeSeconds);
+        _decayedAt = now;
         foreach (var profile in _profiles.Values)
         {
-            Take(profile, now, factor);
+            MergeRecorded(profile, now, factor);
         }
 
         _coldStartMs = MeanMs(Measure.ColdStart);
@@ -132,13 +132,13 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         foreach (var profile in _profiles.Values)
         {
             Publish(profile);
-            KeepApp(profile);
+            MarkAppSeen(profile);
             if (
                 time.GetElapsedTime(profile.LastSeen, now).TotalSeconds
-                > CharacterLimits.ForgetSeconds
+                > StatisticsLimits.RetentionSeconds
             )
             {
-                profile.IsForgotten = true;
+                profile.IsRemoved = true;
                 _profiles.TryRemove(profile.Hash, out _);
             }
         }
@@ -148,13 +148,13 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     /// Writes the statistics that were not yet sent to other nodes, until the buffer is full.
     /// </summary>
     /// <returns>The number of bytes written.</returns>
-    public int Tell(Span<byte> room) => _news.Write(this, room);
+    public int WriteReport(Span<byte> room) => _codec.Write(this, room);
 
     /// <summary>
     /// Merges the statistics received from another node. Returns false and merges nothing if the bytes
     /// are invalid.
     /// </summary>
-    public bool Hear(ReadOnlySpan<byte> told) =>
+    public bool TryMergeReport(ReadOnlySpan<byte> told) =>
         FunctionStatisticsCodec.TryRead(told, null) && FunctionStatisticsCodec.TryRead(told, this);
 
     internal FunctionProfile? Of(ulong hash, ulong app)
@@ -164,7 +164,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
             return known;
         }
 
-        return _profiles.Count >= CharacterLimits.FunctionsMax
+        return _profiles.Count >= StatisticsLimits.FunctionsMax
             ? null
             : _profiles.GetOrAdd(
                 hash,
@@ -173,14 +173,14 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
             );
     }
 
-    internal void Seen(FunctionProfile profile) => profile.LastSeen = time.GetTimestamp();
+    internal void MarkSeen(FunctionProfile profile) => profile.LastSeen = time.GetTimestamp();
 
-    private static void Take(FunctionProfile profile, long now, float factor)
+    private static void MergeRecorded(FunctionProfile profile, long now, float factor)
     {
         var isSeen = false;
-        for (var i = 0; i < FunctionProfile.Measures; i++)
+        for (var i = 0; i < FunctionProfile.MeasureCount; i++)
         {
-            var taken = Take(profile[(Measure)i], factor);
+            var taken = MergeRecorded(profile[(Measure)i], factor);
             profile.LocalRuns += i == (int)Measure.Run ? taken : 0;
             isSeen |= taken > 0;
         }
@@ -192,7 +192,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
 
         foreach (var edge in profile.Edges)
         {
-            Take(edge.Delay, factor);
+            MergeRecorded(edge.Delay, factor);
         }
     }
 
@@ -200,7 +200,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     /// Updates the last-seen time of a function's app, so that the app's statistics do not expire
     /// before the function's statistics.
     /// </summary>
-    private void KeepApp(FunctionProfile profile)
+    private void MarkAppSeen(FunctionProfile profile)
     {
         if (_profiles.TryGetValue(profile.App, out var app))
         {
@@ -208,9 +208,9 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         }
     }
 
-    private static uint Take(Series series, float factor)
+    private static uint MergeRecorded(Series series, float factor)
     {
-        series.Fade(factor);
+        series.Decay(factor);
         return series.Tally?.TakeInto(series.All) ?? 0;
     }
 
@@ -237,11 +237,11 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         var cold = _profiles.TryGetValue(profile.App, out var app)
             ? app[Measure.ColdStart].All.Mean
             : 0;
-        var before = profile.Now;
-        var means = Guessed(
+        var before = profile.Current;
+        var means = WithDefaults(
             new FunctionCharacter
             {
-                RunMs = AtLeastSome(runs) * MsPerMicro,
+                RunMs = NonZeroMean(runs) * MsPerMicro,
                 ColdStartMs = cold * MsPerMicro,
                 KvCalls = profile[Measure.RoundTrips].All.Mean,
                 KvBytes = profile[Measure.Read].All.Mean + profile[Measure.Written].All.Mean,
@@ -249,10 +249,10 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
         );
         if (before.Means != means || before.Runs != runs.Total)
         {
-            profile.Now = new FunctionStatisticsSnapshot
+            profile.Current = new FunctionStatisticsSnapshot
             {
                 Means = means,
-                RunMsHigh = runs.Quantile(0.95) * MsPerMicro,
+                RunMsP95 = runs.Quantile(0.95) * MsPerMicro,
                 PayloadBytes = profile[Measure.Payload].All.Mean,
                 Runs = runs.Total,
             };
@@ -264,7 +264,7 @@ internal sealed class FunctionStatisticsTable(TimeProvider time)
     /// <summary>
     /// Returns the mean run time, but at least 0.5 µs if there were runs, because 0 means unknown.
     /// </summary>
-    private static float AtLeastSome(Histogram runs) =>
+    private static float NonZeroMean(Histogram runs) =>
         runs.Total > 0 ? Math.Max(runs.Mean, 0.5f) : 0;
 
     private static void PublishNext(FunctionProfile profile, float runs)

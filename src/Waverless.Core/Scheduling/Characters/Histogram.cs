@@ -60,7 +60,7 @@ internal sealed class Histogram
     }
 
     /// <summary>Reduces the weight of all values, and removes very small counts.</summary>
-    public void Fade(float factor)
+    public void Decay(float factor)
     {
         const float Least = 1e-3f;
         Total = 0;

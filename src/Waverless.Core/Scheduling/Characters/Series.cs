@@ -7,7 +7,7 @@ internal sealed class Series
     /// Total weight at or below which the recorded values no longer decay, so that functions that rarely run
     /// keep their statistics.
     /// </summary>
-    private const float TotalKept = 16;
+    private const float DecayThreshold = 16;
 
     private Tally? _tally;
 
@@ -20,11 +20,11 @@ internal sealed class Series
     public void Record(long value) => (Tally ?? Begin()).Record(value);
 
     /// <summary>Reduces the weight of old values, as long as enough values remain.</summary>
-    public void Fade(float factor)
+    public void Decay(float factor)
     {
-        if (All.Total > TotalKept)
+        if (All.Total > DecayThreshold)
         {
-            All.Fade(factor);
+            All.Decay(factor);
         }
     }
 

@@ -13,10 +13,10 @@ internal sealed class Tally
     // added to the histogram.
     private readonly uint[] _recorded = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
-    private readonly uint[] _untold = new uint[LogBuckets.Count];
+    private readonly uint[] _unsent = new uint[LogBuckets.Count];
 
     /// <summary>Whether there are values that were not sent to other nodes yet.</summary>
-    public bool HasNews { get; private set; }
+    public bool HasUnsent { get; private set; }
 
     public void Record(long value) => _recorded[LogBuckets.Of(value)]++;
 
@@ -35,12 +35,12 @@ internal sealed class Tally
             }
 
             _taken[i] = now;
-            _untold[i] += count;
+            _unsent[i] += count;
             sum += count;
             into.Add(i, count);
         }
 
-        HasNews |= sum > 0;
+        HasUnsent |= sum > 0;
         return sum;
     }
 
@@ -48,23 +48,23 @@ internal sealed class Tally
     /// Encodes the values that have not been sent to other nodes yet. Returns false and changes
     /// nothing if the values do not fit in the writer's buffer.
     /// </summary>
-    public bool TryTell(ref ByteWriter writer)
+    public bool TryWriteUnsent(ref ByteWriter writer)
     {
         var start = writer.Position;
         var (count, last) = (0, 0);
-        foreach (var untold in _untold)
+        foreach (var untold in _unsent)
         {
             count += untold > 0 ? 1 : 0;
         }
 
-        var fits = writer.TryByte((byte)count);
-        for (var i = 0; i < _untold.Length && fits; i++)
+        var fits = writer.TryWriteByte((byte)count);
+        for (var i = 0; i < _unsent.Length && fits; i++)
         {
-            if (_untold[i] > 0)
+            if (_unsent[i] > 0)
             {
                 fits =
-                    writer.TryByte((byte)(i - last))
-                    && writer.TryNumber(Math.Min(_untold[i], CharacterLimits.CountMax));
+                    writer.TryWriteByte((byte)(i - last))
+                    && writer.TryWriteNumber(Math.Min(_unsent[i], StatisticsLimits.CountMax));
                 last = i;
             }
         }
@@ -75,8 +75,8 @@ internal sealed class Tally
             return false;
         }
 
-        Array.Clear(_untold);
-        HasNews = false;
+        Array.Clear(_unsent);
+        HasUnsent = false;
         return true;
     }
 }

@@ -9,9 +9,9 @@ namespace Waverless.Scheduling.Loads;
 internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThreads threads)
 {
     /// <summary>Assumed run time in milliseconds of functions that have not run yet.</summary>
-    private const float RunMsUnknown = 2;
+    private const float DefaultRunMs = 2;
 
-    private float _meanRunMs = RunMsUnknown;
+    private float _meanRunMs = DefaultRunMs;
 
     /// <summary>Returns the CPU and memory usage of the process. Null if it is not measured.</summary>
     public Func<NodeUsage>? Usage { get; init; }
@@ -35,7 +35,7 @@ internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThrea
     }
 
     /// <summary>Measures the running and waiting invocations.</summary>
-    public NodeLoad Look()
+    public NodeLoad Sample()
     {
         var (active, queued) = (0, 0);
         var (workMs, runs, runMs) = (0.0, 0.0, 0.0);
@@ -54,7 +54,7 @@ internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThrea
             }
         }
 
-        _meanRunMs = runs > 0 ? (float)(runMs / runs) : RunMsUnknown;
+        _meanRunMs = runs > 0 ? (float)(runMs / runs) : DefaultRunMs;
         return Last = new NodeLoad
         {
             Slots = Math.Max(1, threads.Slots),
@@ -71,7 +71,7 @@ internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThrea
         var (ownRuns, ownMs) = (0.0, 0.0);
         foreach (var function in app.Functions.Values)
         {
-            if (function.Profile?.Now is { Runs: > 0 } known)
+            if (function.Profile?.Current is { Runs: > 0 } known)
             {
                 ownRuns += known.Runs;
                 ownMs += known.Runs * known.Means.RunMs;
@@ -80,6 +80,6 @@ internal sealed class LoadGauge(AppCatalog catalog, Backlog backlog, IGuestThrea
 
         runs += ownRuns;
         runMs += ownMs;
-        return ownRuns > 0 ? (float)(ownMs / ownRuns) : RunMsUnknown;
+        return ownRuns > 0 ? (float)(ownMs / ownRuns) : DefaultRunMs;
     }
 }

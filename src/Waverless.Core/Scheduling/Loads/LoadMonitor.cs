@@ -10,14 +10,14 @@ namespace Waverless.Scheduling.Loads;
 /// </summary>
 internal sealed class LoadMonitor : IDisposable
 {
-    private readonly FunctionStatisticsTable _characters;
+    private readonly FunctionStatisticsTable _statistics;
     private readonly WarmKeeper _keeper;
     private readonly LoadGauge _gauge;
     private readonly TaskScheduler _scheduler;
     private readonly ITimer _timer;
-    private volatile bool _isAsleep = true;
+    private volatile bool _isPaused = true;
     private volatile bool _isDisposed;
-    private int _isLooking;
+    private int _isSampling;
 
     public LoadMonitor(
         FunctionStatisticsTable characters,
@@ -27,7 +27,7 @@ internal sealed class LoadMonitor : IDisposable
         TaskScheduler scheduler
     )
     {
-        (_characters, _keeper, _gauge, _scheduler) = (characters, keeper, gauge, scheduler);
+        (_statistics, _keeper, _gauge, _scheduler) = (characters, keeper, gauge, scheduler);
         _timer = time.CreateTimer(
             static state => ((LoadMonitor)state!).Tick(),
             this,
@@ -37,10 +37,10 @@ internal sealed class LoadMonitor : IDisposable
     }
 
     /// <summary>Whether the periodic work is paused until a function runs.</summary>
-    public bool IsAsleep => _isAsleep;
+    public bool IsPaused => _isPaused;
 
     /// <summary>Reports a load to the cluster. Null for a single node.</summary>
-    public Action<NodeLoad>? Tell { get; set; }
+    public Action<NodeLoad>? Report { get; set; }
 
     /// <summary>
     /// Resumes the monitor's periodic updates if they are paused. Called when a function runs. If the
@@ -48,9 +48,9 @@ internal sealed class LoadMonitor : IDisposable
     /// </summary>
     public void Wake()
     {
-        if (_isAsleep && !_isDisposed)
+        if (_isPaused && !_isDisposed)
         {
-            _isAsleep = false;
+            _isPaused = false;
             Arm();
         }
     }
@@ -62,37 +62,40 @@ internal sealed class LoadMonitor : IDisposable
     }
 
     private void Arm() =>
-        _timer.Change(TimeSpan.FromMilliseconds(LoadLimits.PulseMs), Timeout.InfiniteTimeSpan);
+        _timer.Change(
+            TimeSpan.FromMilliseconds(LoadLimits.SampleIntervalMs),
+            Timeout.InfiniteTimeSpan
+        );
 
     private void Tick() =>
         _ = Task.Factory.StartNew(
-            static state => ((LoadMonitor)state!).Look(),
+            static state => ((LoadMonitor)state!).Sample(),
             this,
             CancellationToken.None,
             TaskCreationOptions.DenyChildAttach,
             _scheduler
         );
 
-    private void Look()
+    private void Sample()
     {
-        if (_isDisposed || Interlocked.Exchange(ref _isLooking, 1) != 0)
+        if (_isDisposed || Interlocked.Exchange(ref _isSampling, 1) != 0)
         {
             return;
         }
 
         try
         {
-            _characters.Fold();
-            _keeper.Look();
-            var load = _gauge.Look();
-            Tell?.Invoke(load);
-            _isAsleep = Tell is null && !_keeper.HasWork && load is { Active: 0, Queued: 0 };
+            _statistics.Fold();
+            _keeper.Update();
+            var load = _gauge.Sample();
+            Report?.Invoke(load);
+            _isPaused = Report is null && !_keeper.HasWork && load is { Active: 0, Queued: 0 };
         }
         finally
         {
             // In a finally block, so that the timer is set again even if this run has failed.
-            Volatile.Write(ref _isLooking, 0);
-            if (!_isAsleep && !_isDisposed)
+            Volatile.Write(ref _isSampling, 0);
+            if (!_isPaused && !_isDisposed)
             {
                 Arm();
             }

@@ -28,7 +28,7 @@ internal sealed record NodeLoad
     public WarmApps Warm { get; init; } = WarmApps.None;
 
     /// <summary>Copies a <see cref="NodeView"/> and sets the copy's load to these values.</summary>
-    public NodeView On(in NodeView node, ulong report) =>
+    public NodeView ApplyTo(in NodeView node, ulong report) =>
         node with
         {
             Active = Active,

@@ -23,7 +23,7 @@ internal sealed class AppDemand
     public double IdleSeconds { get; private set; }
 
     /// <summary>Updates the demand from the app's runs since the previous update.</summary>
-    public void Look(DeployedApp app, double seconds)
+    public void Update(DeployedApp app, double seconds)
     {
         var busy = 0.0;
         foreach (var function in app.Functions.Values)
@@ -36,7 +36,7 @@ internal sealed class AppDemand
             _seen.TryGetValue(function.Manifest.Name, out var before);
             var runs = profile.LocalRuns - before;
             _seen[function.Manifest.Name] = profile.LocalRuns;
-            busy += runs / seconds * (profile.Now.RunMsHigh / 1000);
+            busy += runs / seconds * (profile.Current.RunMsP95 / 1000);
         }
 
         var old = Math.Pow(0.5, seconds / HalfLifeSeconds);
@@ -49,5 +49,5 @@ internal sealed class AppDemand
     }
 
     /// <summary>Resets the idle time because the app will probably run soon.</summary>
-    public void Expect() => IdleSeconds = 0;
+    public void ResetIdle() => IdleSeconds = 0;
 }

@@ -21,16 +21,16 @@ internal sealed class AppWarming : IDisposable
         ILogger logger
     )
     {
-        Characters = new FunctionStatisticsTable(time);
-        Keeper = new WarmKeeper(catalog, Characters, time, scheduler, logger);
+        Statistics = new FunctionStatisticsTable(time);
+        Keeper = new WarmKeeper(catalog, Statistics, time, scheduler, logger);
         Chains = new ChainWarmer(catalog, Keeper, time);
         Gauge = gauge;
-        Pulse = new LoadMonitor(Characters, Keeper, gauge, time, scheduler);
+        Monitor = new LoadMonitor(Statistics, Keeper, gauge, time, scheduler);
         _metrics = metrics;
-        _metrics.Observe(Keeper, Chains, Characters);
+        _metrics.Observe(Keeper, Chains, Statistics);
     }
 
-    public FunctionStatisticsTable Characters { get; }
+    public FunctionStatisticsTable Statistics { get; }
 
     public WarmKeeper Keeper { get; }
 
@@ -38,21 +38,21 @@ internal sealed class AppWarming : IDisposable
 
     public LoadGauge Gauge { get; }
 
-    public LoadMonitor Pulse { get; }
+    public LoadMonitor Monitor { get; }
 
     /// <summary>
     /// Called when a function starts. Must be fast, because it runs for each invocation.
     /// </summary>
     /// <returns>Whether the invocation is a cold start.</returns>
-    public bool Began(DeployedFunction function)
+    public bool OnStarted(DeployedFunction function)
     {
-        if (function.Profile is not { IsForgotten: false })
+        if (function.Profile is not { IsRemoved: false })
         {
-            function.Profile = Characters.Of(function.Address);
+            function.Profile = Statistics.Of(function.Address);
         }
 
-        Pulse.Wake();
-        var start = function.App.Warmth.Began(function.App.Active);
+        Monitor.Wake();
+        var start = function.App.Warmth.OnStarted(function.App.Active);
         if (start != WarmStart.Warm)
         {
             _metrics.Started(start, function.Address.App);
@@ -60,11 +60,11 @@ internal sealed class AppWarming : IDisposable
 
         if (function.Profile is { NextApps.IsEmpty: false } profile)
         {
-            Chains.Began(profile);
+            Chains.OnStarted(profile);
         }
 
         return start == WarmStart.Cold;
     }
 
-    public void Dispose() => Pulse.Dispose();
+    public void Dispose() => Monitor.Dispose();
 }

@@ -9,7 +9,7 @@ internal sealed class AppWarmth
 {
     private int _instances;
     private int _used;
-    private long _aheadAt;
+    private long _prewarmedAt;
     private bool _isUsed;
 
     /// <summary>Number of warm instances.</summary>
@@ -22,7 +22,7 @@ internal sealed class AppWarmth
     /// Called when an invocation starts. <paramref name="active"/> is the number of running
     /// invocations.
     /// </summary>
-    public WarmStart Began(int active)
+    public WarmStart OnStarted(int active)
     {
         if (!Volatile.Read(ref _isUsed))
         {
@@ -51,7 +51,7 @@ internal sealed class AppWarmth
     public bool TakeUse() => Interlocked.Exchange(ref _isUsed, false);
 
     /// <summary>Called after instances were started in advance.</summary>
-    public void Made(int instances)
+    public void OnPrewarmed(int instances)
     {
         if (instances > Volatile.Read(ref _instances))
         {
@@ -73,10 +73,10 @@ internal sealed class AppWarmth
     /// Returns whether the app may be prewarmed again. Returns true at most once per interval of
     /// <paramref name="ticks"/>, even for concurrent callers.
     /// </summary>
-    public bool TryAskAhead(long now, long ticks)
+    public bool TryBeginPrewarm(long now, long ticks)
     {
-        var before = Volatile.Read(ref _aheadAt);
+        var before = Volatile.Read(ref _prewarmedAt);
         return (before == 0 || now - before >= ticks)
-            && Interlocked.CompareExchange(ref _aheadAt, Math.Max(now, 1), before) == before;
+            && Interlocked.CompareExchange(ref _prewarmedAt, Math.Max(now, 1), before) == before;
     }
 }

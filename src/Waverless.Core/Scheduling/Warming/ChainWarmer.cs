@@ -15,48 +15,49 @@ namespace Waverless.Scheduling.Warming;
 /// <param name="time">The clock of the node.</param>
 internal sealed class ChainWarmer(AppCatalog catalog, WarmKeeper keeper, TimeProvider time)
 {
-    private readonly long _aheadTicks = time.TimestampFrequency * WarmLimits.AheadMs / 1000;
-    private Hashed? _apps;
-    private long _asked;
+    private readonly long _prewarmTicks =
+        time.TimestampFrequency * WarmLimits.PrewarmIntervalMs / 1000;
+    private AppsByHash? _apps;
+    private long _requestCount;
 
     /// <summary>Returns the node on which an app will run, or null if it is this node.</summary>
-    public Func<DeployedApp, NodeId?> Place { get; set; } = static _ => null;
+    public Func<DeployedApp, NodeId?> FindNode { get; set; } = static _ => null;
 
     /// <summary>Asks another node to warm an app.</summary>
-    public Action<NodeId, string> Ask { get; set; } = static (_, _) => { };
+    public Action<NodeId, string> RequestWarmup { get; set; } = static (_, _) => { };
 
     /// <summary>Number of times that this instance has requested the warm-up of an app.</summary>
-    public long Asked => Volatile.Read(ref _asked);
+    public long RequestCount => Volatile.Read(ref _requestCount);
 
     /// <summary>Called when a function starts.</summary>
-    public void Began(FunctionProfile profile)
+    public void OnStarted(FunctionProfile profile)
     {
         foreach (var hash in profile.NextApps)
         {
             if (
                 Apps().TryGetValue(hash, out var app)
-                && app.Warmth.TryAskAhead(time.GetTimestamp(), _aheadTicks)
+                && app.Warmth.TryBeginPrewarm(time.GetTimestamp(), _prewarmTicks)
             )
             {
-                Interlocked.Increment(ref _asked);
-                if (Place(app) is { } node)
+                Interlocked.Increment(ref _requestCount);
+                if (FindNode(app) is { } node)
                 {
-                    Ask(node, app.Manifest.Name);
+                    RequestWarmup(node, app.Manifest.Name);
                 }
                 else
                 {
-                    keeper.Expect(app);
+                    keeper.Prewarm(app);
                 }
             }
         }
     }
 
     /// <summary>Handles the request of another node to warm an app.</summary>
-    public void Asks(string name)
+    public void OnWarmupRequest(string name)
     {
         if (catalog.Current.Apps.TryGetValue(name, out var app))
         {
-            keeper.Expect(app);
+            keeper.Prewarm(app);
         }
     }
 
@@ -64,9 +65,9 @@ internal sealed class ChainWarmer(AppCatalog catalog, WarmKeeper keeper, TimePro
     {
         var current = catalog.Current;
         var apps = Volatile.Read(ref _apps);
-        if (apps is null || !ReferenceEquals(apps.Of, current))
+        if (apps is null || !ReferenceEquals(apps.Catalog, current))
         {
-            apps = new Hashed(
+            apps = new AppsByHash(
                 current,
                 current.Apps.Values.ToFrozenDictionary(app => FrozenHash.Of(app.Manifest.Name))
             );
@@ -76,5 +77,8 @@ internal sealed class ChainWarmer(AppCatalog catalog, WarmKeeper keeper, TimePro
         return apps.Apps;
     }
 
-    private sealed record Hashed(CatalogSnapshot Of, FrozenDictionary<ulong, DeployedApp> Apps);
+    private sealed record AppsByHash(
+        CatalogSnapshot Catalog,
+        FrozenDictionary<ulong, DeployedApp> Apps
+    );
 }

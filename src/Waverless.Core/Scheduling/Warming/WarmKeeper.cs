@@ -7,7 +7,7 @@ namespace Waverless.Scheduling.Warming;
 
 /// <summary>
 /// Keeps apps warm according to their demand, and warms apps that running functions are likely to
-/// trigger. <see cref="Look"/> must not run twice at the same time. Instances are started in the
+/// trigger. <see cref="Update"/> must not run twice at the same time. Instances are started in the
 /// background on the node's scheduler.
 /// </summary>
 internal sealed class WarmKeeper(
@@ -19,11 +19,11 @@ internal sealed class WarmKeeper(
 )
 {
     private readonly ConditionalWeakTable<DeployedApp, AppDemand> _demands = [];
-    private long _lookedAt = time.GetTimestamp();
+    private long _updatedAt = time.GetTimestamp();
     private int _warming;
 
     /// <summary>
-    /// Whether any app is warm or in use. If true, <see cref="Look"/> must be called again.
+    /// Whether any app is warm or in use. If true, <see cref="Update"/> must be called again.
     /// </summary>
     public bool HasWork { get; private set; }
 
@@ -39,16 +39,16 @@ internal sealed class WarmKeeper(
     /// Measures the demand for each app and plans how many instances it needs. Then starts missing
     /// instances and stops idle ones.
     /// </summary>
-    public void Look()
+    public void Update()
     {
         var now = time.GetTimestamp();
-        var seconds = Math.Max(1e-3, time.GetElapsedTime(_lookedAt, now).TotalSeconds);
-        _lookedAt = now;
+        var seconds = Math.Max(1e-3, time.GetElapsedTime(_updatedAt, now).TotalSeconds);
+        _updatedAt = now;
         var apps = new List<(DeployedApp App, AppDemand Demand)>();
         foreach (var app in catalog.Current.Apps.Values)
         {
             var demand = _demands.GetOrCreateValue(app);
-            demand.Look(app, seconds);
+            demand.Update(app, seconds);
             apps.Add((app, demand));
         }
 
@@ -58,17 +58,17 @@ internal sealed class WarmKeeper(
         {
             var (app, demand) = apps[i];
             var isUsed = app.Warmth.Instances > 0 || demand.Concurrency > 0;
-            var idleMax = app.Loaded.Traits.IdleMax?.TotalSeconds ?? WarmLimits.IdleSeconds;
+            var idleMax = app.Loaded.Traits.IdleTimeout?.TotalSeconds ?? WarmLimits.IdleSeconds;
             plan[i] =
                 isUsed && demand.IdleSeconds < idleMax
                     ? WarmPlan.InstancesOf(demand.Concurrency)
                     : 0;
         }
 
-        WarmPlan.Cut(plan);
+        WarmPlan.TrimToLimit(plan);
         for (var i = 0; i < plan.Length; i++)
         {
-            Follow(apps[i].App, plan[i]);
+            ApplyPlan(apps[i].App, plan[i]);
         }
 
         Planned = (plan.Count(instances => instances > 0), plan.Sum());
@@ -78,9 +78,9 @@ internal sealed class WarmKeeper(
     /// <summary>
     /// Warms an app that a running function is likely to trigger, and keeps the app warm for a while.
     /// </summary>
-    public void Expect(DeployedApp app)
+    public void Prewarm(DeployedApp app)
     {
-        _demands.GetOrCreateValue(app).Expect();
+        _demands.GetOrCreateValue(app).ResetIdle();
         HasWork = true;
         if (app.Warmth.Instances == 0)
         {
@@ -99,7 +99,7 @@ internal sealed class WarmKeeper(
             : string.CompareOrdinal(one.App.Manifest.Name, other.App.Manifest.Name);
     }
 
-    private void Follow(DeployedApp app, int planned)
+    private void ApplyPlan(DeployedApp app, int planned)
     {
         var warm = app.Warmth.Instances;
         if (planned > warm)
@@ -139,8 +139,8 @@ internal sealed class WarmKeeper(
             var began = time.GetTimestamp();
             var missing = Math.Max(1, instances - app.Warmth.Instances);
             await app.Loaded.WarmAsync(instances, CancellationToken.None);
-            app.Warmth.Made(instances);
-            characters.StartedCold(
+            app.Warmth.OnPrewarmed(instances);
+            characters.RecordColdStart(
                 app.Manifest.Name,
                 time.GetElapsedTime(began).TotalMicroseconds / missing
             );
@@ -201,7 +201,7 @@ internal static class WarmPlan
     /// <param name="wanted">
     /// The number of instances of each app, highest demand first. It is changed in place.
     /// </param>
-    public static void Cut(Span<int> wanted)
+    public static void TrimToLimit(Span<int> wanted)
     {
         var left = WarmLimits.NodeInstancesMax;
         foreach (ref var app in wanted)

@@ -22,5 +22,5 @@ internal static class WarmLimits
     /// <summary>
     /// Minimum number of milliseconds between two requests to warm the same app for a call chain.
     /// </summary>
-    public const int AheadMs = 1_000;
+    public const int PrewarmIntervalMs = 1_000;
 }

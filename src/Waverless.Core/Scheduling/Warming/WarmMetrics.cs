@@ -44,7 +44,7 @@ internal sealed class WarmMetrics
         );
         _meter.CreateObservableCounter(
             WaverlessTelemetry.ChainsAhead,
-            () => chains.Asked,
+            () => chains.RequestCount,
             "{app}",
             "Apps that were warmed before a chain of calls reached them."
         );

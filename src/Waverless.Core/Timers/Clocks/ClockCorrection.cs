@@ -8,7 +8,11 @@ namespace Waverless.Timers;
 /// Corrects the due times of a partition's timers and delayed messages after the node's clock was
 /// ahead of the real time. An interrupted correction can safely be repeated.
 /// </summary>
-internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition, ClockNote note)
+internal sealed class ClockCorrection(
+    DeadlineParts parts,
+    PartitionId partition,
+    ClockSkewRecord note
+)
 {
     private const int PerCommit = 256;
 
@@ -16,7 +20,7 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
     /// Delayed messages that are due within this many milliseconds are not corrected, because they
     /// may run while the correction is in progress.
     /// </summary>
-    private const long SoonMs = 1_000;
+    private const long DueSoonMs = 1_000;
 
     /// <summary>
     /// Time at which the last paused timer resumes, in Unix milliseconds. 0 if no timer is paused.
@@ -104,7 +108,7 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
         var first = schedule.Due(next, note.FirstMs, lastMax).Last[0];
         var isSkipped =
             policy == MisfirePolicy.Skip
-            && note.FirstMs - first > TimerLimits.SkipAfter.TotalMilliseconds;
+            && note.FirstMs - first > TimerLimits.SkipThreshold.TotalMilliseconds;
         return isSkipped ? schedule.After(note.FirstMs) ?? timer.NextMs : first;
     }
 
@@ -190,7 +194,7 @@ internal sealed class ClockCorrection(DeadlineParts parts, PartitionId partition
         if (
             EventRecord.Decode(item.Record.Span) is not { } record
             || record.CreatedMs <= note.NowMs
-            || position.DueMs <= parts.NowMs + SoonMs
+            || position.DueMs <= parts.NowMs + DueSoonMs
             || parts.Events.Lane(partition, function).HasTaken(position)
         )
         {

@@ -10,8 +10,8 @@ namespace Waverless.Timers;
 /// </summary>
 internal sealed class ClockGuard : IDisposable
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FailedPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Minimum time in milliseconds by which the clock must be set back before stored times are
@@ -28,7 +28,7 @@ internal sealed class ClockGuard : IDisposable
     {
         _parts = parts;
         _timer = parts.Time.CreateTimer(
-            static state => ((ClockGuard)state!).Look(),
+            static state => ((ClockGuard)state!).Check(),
             this,
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
@@ -73,7 +73,7 @@ internal sealed class ClockGuard : IDisposable
         {
             if (_parts.Times.NewestMs(partition) - _parts.NowMs > StoreClock.SkewMaxMs)
             {
-                await NoteAsync(partition, clockMs: 0, ct);
+                await RecordSkewAsync(partition, clockMs: 0, ct);
             }
         }
     }
@@ -90,12 +90,12 @@ internal sealed class ClockGuard : IDisposable
             _parts.Tasks.Start(() => CorrectAsync(partition));
         }
 
-        _timer.Change(LookEvery, LookEvery);
+        _timer.Change(CheckInterval, CheckInterval);
     }
 
     public void Dispose() => _timer.Dispose();
 
-    private void Look()
+    private void Check()
     {
         var nowMs = _parts.NowMs;
         var beforeMs = Interlocked.Exchange(ref _seenMs, nowMs);
@@ -106,7 +106,7 @@ internal sealed class ClockGuard : IDisposable
             {
                 _parts.Tasks.Start(async () =>
                 {
-                    await NoteAsync(partition, beforeMs, CancellationToken.None);
+                    await RecordSkewAsync(partition, beforeMs, CancellationToken.None);
                     await CorrectAsync(partition);
                 });
             }
@@ -117,7 +117,7 @@ internal sealed class ClockGuard : IDisposable
     private static TimeSpan ToSeconds(long ms) => TimeSpan.FromSeconds((ms + 500) / 1_000);
 
     /// <summary>
-    /// Stores a <see cref="ClockNote"/> in a partition that was written while the clock was ahead.
+    /// Stores a <see cref="ClockSkewRecord"/> in a partition that was written while the clock was ahead.
     /// Does nothing if the partition has no commit with a future timestamp.
     /// </summary>
     /// <param name="partition">The partition.</param>
@@ -125,10 +125,10 @@ internal sealed class ClockGuard : IDisposable
     /// Clock time before the clock was set back, in Unix milliseconds. 0 if unknown.
     /// </param>
     /// <param name="ct">Cancels the commit.</param>
-    private async Task NoteAsync(PartitionId partition, long clockMs, CancellationToken ct)
+    private async Task RecordSkewAsync(PartitionId partition, long clockMs, CancellationToken ct)
     {
         var nowMs = _parts.NowMs;
-        if (_parts.Times!.FindAhead(partition, nowMs) is not { } ahead)
+        if (_parts.Times!.FindFutureTimes(partition, nowMs) is not { } ahead)
         {
             return;
         }
@@ -141,8 +141,8 @@ internal sealed class ClockGuard : IDisposable
 
         var commit = new Commit();
         commit.Put(
-            ClockNote.Key,
-            new ClockNote(ahead.FirstMs, lastMs, nowMs).Encode(),
+            ClockSkewRecord.Key,
+            new ClockSkewRecord(ahead.FirstMs, lastMs, nowMs).Encode(),
             KeyArea.System
         );
         commit.Stamp(default, nowMs, 0);
@@ -157,7 +157,7 @@ internal sealed class ClockGuard : IDisposable
     {
         while (!_parts.Tasks.IsStopping && !await TryCorrectAsync(partition))
         {
-            await _parts.Tasks.DelayAsync(FailedPause);
+            await _parts.Tasks.DelayAsync(RetryDelay);
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class ClockGuard : IDisposable
             var into = new ArrayBufferWriter<byte>();
             var read = await _parts.Local.GetAsync(
                 partition,
-                new KvKey(ClockNote.Key),
+                new KvKey(ClockSkewRecord.Key),
                 ReadOptions.System,
                 into,
                 CancellationToken.None
@@ -178,7 +178,7 @@ internal sealed class ClockGuard : IDisposable
                 return true;
             }
 
-            if (ClockNote.Decode(into.WrittenSpan) is { } note)
+            if (ClockSkewRecord.Decode(into.WrittenSpan) is { } note)
             {
                 var correction = new ClockCorrection(_parts, partition, note);
                 if (!await correction.RunAsync())
@@ -190,7 +190,7 @@ internal sealed class ClockGuard : IDisposable
             }
 
             var commit = new Commit();
-            commit.DeleteIfRevision(ClockNote.Key, read.Number, KeyArea.System);
+            commit.DeleteIfRevision(ClockSkewRecord.Key, read.Number, KeyArea.System);
             return await _parts.Records.CommitAsync(partition, commit);
         }
         catch (StorageException failure)

@@ -11,7 +11,7 @@ internal sealed class TimerSchedule
     /// Look-back periods in milliseconds for finding a timer's latest occurrences. The search tries
     /// each period in turn until it finds enough occurrences.
     /// </summary>
-    private static readonly long[] Spans =
+    private static readonly long[] LookBackSpans =
     [
         60_000,
         3_600_000,
@@ -88,7 +88,7 @@ internal sealed class TimerSchedule
     {
         if (_cron is null)
         {
-            return Regular(nextMs, nowMs, lastMax);
+            return DueByInterval(nextMs, nowMs, lastMax);
         }
 
         var moments = new Queue<long>();
@@ -111,7 +111,7 @@ internal sealed class TimerSchedule
         return new DueOccurrences([.. moments], missed);
     }
 
-    private DueOccurrences Regular(long nextMs, long nowMs, int lastMax)
+    private DueOccurrences DueByInterval(long nextMs, long nowMs, int lastMax)
     {
         var count = _intervalMs == 0 ? 1 : ((nowMs - nextMs) / _intervalMs) + 1;
         var missed = Math.Max(0, count - lastMax);
@@ -130,7 +130,7 @@ internal sealed class TimerSchedule
     private Queue<long> LastOfCron(long nextMs, long nowMs, int lastMax)
     {
         var last = new Queue<long>();
-        foreach (var span in Spans)
+        foreach (var span in LookBackSpans)
         {
             var begin = Math.Max(nextMs - 1, nowMs - span);
             last.Clear();

@@ -70,7 +70,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// Value of <see cref="Type"/> for an event that the workflow could not read, and for a call
     /// that could not be sent. For a call, <see cref="Data"/> contains the error.
     /// </summary>
-    public const string Refused = "/refused";
+    public const string Rejected = "/refused";
 
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
@@ -91,13 +91,13 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Whether the item is a step that completes immediately.</summary>
     public bool IsInstant =>
-        IsRefused || Kind is HistoryKind.Write or HistoryKind.Change or HistoryKind.Version;
+        IsRejected || Kind is HistoryKind.Write or HistoryKind.Change or HistoryKind.Version;
 
     /// <summary>Whether the item is a call that could not be sent.</summary>
-    public bool IsRefused => Kind == HistoryKind.Call && Type == Refused;
+    public bool IsRejected => Kind == HistoryKind.Call && Type == Rejected;
 
     /// <summary>Id of the child workflow that the item started. Null if there is none.</summary>
-    public string? Child => Kind == HistoryKind.Call && !IsRefused ? Type : null;
+    public string? Child => Kind == HistoryKind.Call && !IsRejected ? Type : null;
 
     /// <summary>Approximate size of the stored item in bytes.</summary>
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;

@@ -22,7 +22,7 @@ internal sealed class WorkflowRecords(string function, string id)
     /// New items are appended to the last record while that record is smaller than this number of
     /// bytes.
     /// </summary>
-    private const int ExtendedBelow = 1024;
+    private const int AppendThreshold = 1024;
 
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes($"workflow-history/{function}/{id}/");
     private readonly List<HistoryRecord> _records = [];
@@ -168,7 +168,7 @@ internal sealed class WorkflowRecords(string function, string id)
     private void Append(string cause, HistoryItem item, bool isWaiting)
     {
         if (
-            _records is not [.., { Bytes.Length: < ExtendedBelow } last]
+            _records is not [.., { Bytes.Length: < AppendThreshold } last]
             || last.IsWaiting != isWaiting
         )
         {

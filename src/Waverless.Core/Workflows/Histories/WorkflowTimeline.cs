@@ -9,7 +9,7 @@ internal sealed class WorkflowTimeline
 
     // _places maps each step number to its index in _steps. _waits lists the steps that are still
     // waiting for an event.
-    private readonly Dictionary<long, int> _places = [];
+    private readonly Dictionary<long, int> _stepIndexes = [];
     private readonly List<(int Place, int After)> _waits = [];
 
     // For each event name, the number of events that have arrived but that no step has consumed yet.
@@ -35,14 +35,14 @@ internal sealed class WorkflowTimeline
         if (item.IsStep || item.Step == 0)
         {
             EndWaits(item);
-            _places[item.Step] = _steps.Count;
-            _steps.Add(Begun(item));
+            _stepIndexes[item.Step] = _steps.Count;
+            _steps.Add(CreateStep(item));
             if (item.Kind == HistoryKind.Wait)
             {
                 BeginWait(item);
             }
         }
-        else if (_places.TryGetValue(item.Step, out var place))
+        else if (_stepIndexes.TryGetValue(item.Step, out var place))
         {
             _steps[place] = With(_steps[place], item);
             _waits.RemoveAll(wait => wait.Place == place);
@@ -68,7 +68,7 @@ internal sealed class WorkflowTimeline
     /// </summary>
     private void EndWaits(HistoryItem input)
     {
-        if (input is { Kind: HistoryKind.Raised, Type: not HistoryItem.Refused })
+        if (input is { Kind: HistoryKind.Raised, Type: not HistoryItem.Rejected })
         {
             if (_waits.FindAll(wait => _steps[wait.Place].Name == input.Name) is [_, ..] waits)
             {
@@ -98,7 +98,7 @@ internal sealed class WorkflowTimeline
     private void End(int place, HistoryItem cause) =>
         _steps[place] = _steps[place] with { EndedAt = Time(cause.TimeMs) };
 
-    private static WorkflowStep Begun(HistoryItem item) =>
+    private static WorkflowStep CreateStep(HistoryItem item) =>
         new()
         {
             Number = item.Step,
@@ -114,10 +114,10 @@ internal sealed class WorkflowTimeline
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
-            Input = item.IsRefused ? default : item.Data,
+            Input = item.IsRejected ? default : item.Data,
             Error =
-                item.IsRefused ? Encoding.UTF8.GetString(item.Data.Span)
-                : item.Type == HistoryItem.Refused
+                item.IsRejected ? Encoding.UTF8.GetString(item.Data.Span)
+                : item.Type == HistoryItem.Rejected
                     ? "The event was ignored, because its data is unreadable."
                 : null,
         };

@@ -31,13 +31,13 @@ internal sealed class OpenStep(HistoryItem item)
     /// Validates the data of an event. Returns an error message, or null if the data is valid. If
     /// this property is null, any data is accepted.
     /// </summary>
-    public Func<ReadOnlyMemory<byte>, string?>? Refuse { get; init; }
+    public Func<ReadOnlyMemory<byte>, string?>? Validator { get; init; }
 
     /// <summary>Reason why the last event was ignored. Null if none was.</summary>
-    public string? Ignored { get; private set; }
+    public string? IgnoredReason { get; private set; }
 
     /// <summary>Number of inputs that the workflow's code had received when the step began.</summary>
-    public int After { get; set; }
+    public int InputsAtStart { get; set; }
 
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
@@ -47,8 +47,8 @@ internal sealed class OpenStep(HistoryItem item)
     /// </summary>
     public bool Accepts(HistoryItem raised)
     {
-        var reason = Refuse?.Invoke(raised.Data);
-        Ignored = reason ?? Ignored;
+        var reason = Validator?.Invoke(raised.Data);
+        IgnoredReason = reason ?? IgnoredReason;
         return reason is null;
     }
 
@@ -76,6 +76,6 @@ internal sealed class OpenStep(HistoryItem item)
         var due = DateTimeOffset.FromUnixTimeMilliseconds(item.DueMs);
         return item
             + (item.DueMs == 0 ? "" : $" until {due:yyyy-MM-dd HH:mm:ss} UTC")
-            + (Ignored is null ? "" : $". An unreadable event was ignored: {Ignored}");
+            + (IgnoredReason is null ? "" : $". An unreadable event was ignored: {IgnoredReason}");
     }
 }

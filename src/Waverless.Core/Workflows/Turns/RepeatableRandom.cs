@@ -54,7 +54,7 @@ internal sealed class RepeatableRandom(ulong seed, WorkflowRun run) : Random(0)
     {
         // Steps must not use this generator. A recorded step is skipped on replay, so the numbers that it
         // drew would be returned again to later code.
-        run.DemandCurrent();
+        run.EnsureCurrent();
         _state += 0x9E3779B97F4A7C15;
         var bits = _state;
         bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9;

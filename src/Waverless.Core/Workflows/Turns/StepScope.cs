@@ -87,11 +87,11 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
             _isReleased = true;
         }
 
-        if (Transaction is { Idle.IsCompleted: false } committing)
+        if (Transaction is { WhenIdle.IsCompleted: false } committing)
         {
             // Delays the disposal, because closing the connection now could cancel a commit that is waiting
             // for a standby database server.
-            _ = DisposeAfterAsync(committing.Idle);
+            _ = DisposeAfterAsync(committing.WhenIdle);
         }
         else if (_scope is { } scope)
         {

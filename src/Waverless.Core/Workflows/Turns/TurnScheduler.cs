@@ -17,7 +17,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
     /// <c>Task.Delay</c>.
     /// </summary>
-    public bool WasDisturbed { get; private set; }
+    public bool WasResumedExternally { get; private set; }
 
     /// <summary>Whether the calling code belongs to the workflow.</summary>
     public bool IsCurrent => t_current == this;
@@ -26,7 +26,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     {
         lock (_ready)
         {
-            WasDisturbed |= !IsCurrent;
+            WasResumedExternally |= !IsCurrent;
             _ready.Enqueue((d, state));
         }
     }
@@ -43,7 +43,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     {
         // Make the default scheduler current, so that code that uses ConfigureAwait(false) continues on
         // this thread instead of on the thread pool.
-        var running = new Task(() => RunHere(code));
+        var running = new Task(() => RunInline(code));
         running.RunSynchronously(TaskScheduler.Default);
         if (running.Exception is { InnerException: { } failure })
         {
@@ -51,7 +51,7 @@ internal sealed class TurnScheduler : SynchronizationContext
         }
     }
 
-    private void RunHere(Action code)
+    private void RunInline(Action code)
     {
         var (outer, around) = (t_current, Current);
         t_current = this;
@@ -76,7 +76,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     /// Runs code that does not belong to the workflow, such as the user code of a step. Its continuations run
     /// on the same scheduler as the node's own code.
     /// </summary>
-    public static T Apart<T>(Func<T> code)
+    public static T RunOutside<T>(Func<T> code)
     {
         var (outer, around) = (t_current, Current);
         t_current = null;

@@ -16,13 +16,13 @@ internal sealed record LoadedWorkflow(
 /// </summary>
 /// <remarks>An entry can be outdated. The caller must compare it with the store.</remarks>
 /// <param name="cachedFrom">Number of items that a history must have to be kept.</param>
-internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.CachedFrom)
+internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.HistoryItemsMin)
 {
     /// <summary>
     /// Minimum number of history items for a workflow to be cached. Replaying a history of this
     /// length or more takes longer than a commit.
     /// </summary>
-    public const int CachedFrom = 32;
+    public const int HistoryItemsMin = 32;
 
     /// <summary>Maximum number of workflows.</summary>
     public const int WorkflowsMax = 1_000;

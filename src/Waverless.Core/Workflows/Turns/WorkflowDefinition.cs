@@ -11,7 +11,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
     /// Maximum number of step names that are remembered as using SQL. When this number is exceeded,
     /// all names are discarded.
     /// </summary>
-    private const int SqlStepsKept = 1_000;
+    private const int SqlStepsMax = 1_000;
 
     private readonly ConcurrentDictionary<string, bool> _sqlSteps = new(StringComparer.Ordinal);
 
@@ -25,7 +25,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
     /// <summary>Records that a step has used a database transaction.</summary>
     public void AddSqlStep(string step)
     {
-        if (_sqlSteps.TryAdd(step, true) && _sqlSteps.Count > SqlStepsKept)
+        if (_sqlSteps.TryAdd(step, true) && _sqlSteps.Count > SqlStepsMax)
         {
             _sqlSteps.Clear();
         }

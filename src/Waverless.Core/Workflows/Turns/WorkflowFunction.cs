@@ -80,7 +80,7 @@ internal static class WorkflowFunction
         string address,
         WorkflowCode code,
         Action<FunctionBuilder>? configure,
-        int cachedFrom = WorkflowCache.CachedFrom
+        int cachedFrom = WorkflowCache.HistoryItemsMin
     )
     {
         var definition = new WorkflowDefinition(code, new WorkflowCache(cachedFrom));
@@ -133,7 +133,7 @@ internal static class WorkflowFunction
         );
         var batch = new KvBatch();
         WorkflowRecords.PutStarting(batch.Commit, context.Address, id, host.Records.Now);
-        batch.Add(message with { IsOfWorkflow = true });
+        batch.Add(message with { IsFromWorkflow = true });
         await context.CommitAsync(batch);
         return InvocationResult.Completed(
             System.Text.Encoding.UTF8.GetBytes(id),

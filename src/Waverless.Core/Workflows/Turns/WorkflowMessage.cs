@@ -28,7 +28,7 @@ internal static class WorkflowMessage
     )
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (WorkflowLimits.RefuseId(id) is { } why)
+        if (WorkflowLimits.ValidateId(id) is { } why)
         {
             throw new ArgumentException($"The workflow id '{id}' {why}.", nameof(id));
         }
@@ -42,14 +42,14 @@ internal static class WorkflowMessage
     public static Message Event(string function, string id, string name, ReadOnlyMemory<byte> data)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return WorkflowLimits.RefuseName(name) is { } why
+        return WorkflowLimits.ValidateName(name) is { } why
             ? throw new ArgumentException($"The event name '{name}' {why}.", nameof(name))
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 
     /// <summary>Throws if a function is not a deployed workflow.</summary>
     /// <exception cref="ArgumentException">The function is not a workflow.</exception>
-    public static void Demand(CatalogSnapshot catalog, FunctionAddress function)
+    public static void EnsureDeployed(CatalogSnapshot catalog, FunctionAddress function)
     {
         var isDeployed = catalog.TryFind(function.App, function.Function, out var found);
         if (!isDeployed || !found!.Manifest.IsWorkflow)

@@ -28,7 +28,7 @@ internal sealed partial class WorkflowRun
     /// Whether the workflow can still be cancelled. False if it was already cancelled, is running its
     /// compensations, or has ended.
     /// </summary>
-    public bool CanBeCancelled => !_isCancelRequested && _undoing is null && !IsOver;
+    public bool CanBeCancelled => !_isCancelRequested && _compensationCause is null && !HasEnded;
 
     /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
     private void RequestCancellation(bool abandonsCalls)
@@ -91,12 +91,12 @@ internal sealed partial class WorkflowRun
     /// The marker is written when a workflow is cancelled while its code does not match its
     /// history. It replaces the rest of the history.
     /// </remarks>
-    private bool PassAbandoned()
+    private bool TrySkipAbandoned()
     {
-        var isAbandoned = history.ElementAtOrDefault(_at)?.Kind == HistoryKind.Abandoned;
+        var isAbandoned = history.ElementAtOrDefault(_position)?.Kind == HistoryKind.Abandoned;
         if (isAbandoned)
         {
-            Pass();
+            MoveNext();
         }
 
         return isAbandoned;

@@ -11,13 +11,13 @@ internal sealed partial class WorkflowRun
     /// <summary>Returns whether this workflow takes the new code path of the named code change.</summary>
     public bool HasChanged(string name)
     {
-        DemandCurrent();
+        EnsureCurrent();
         if (_changes.TryGetValue(name, out var isChanged))
         {
             return isChanged;
         }
 
-        var at = _at;
+        var at = _position;
         while (
             at < history.Count
             && history[at] is { Kind: HistoryKind.Change } other
@@ -30,9 +30,9 @@ internal sealed partial class WorkflowRun
         isChanged = at == history.Count || history[at].Kind == HistoryKind.Change;
         if (isChanged)
         {
-            while (_at < at)
+            while (_position < at)
             {
-                Pass();
+                MoveNext();
             }
 
             Begin(HistoryKind.Change, name);
@@ -48,13 +48,13 @@ internal sealed partial class WorkflowRun
     /// </summary>
     public int VersionOf(int current, int oldest)
     {
-        DemandCurrent();
+        EnsureCurrent();
         if (_version is { } known)
         {
             return known;
         }
 
-        var next = history.ElementAtOrDefault(_at);
+        var next = history.ElementAtOrDefault(_position);
         var version = next switch
         {
             null or { Kind: HistoryKind.Abandoned } => current,
@@ -63,8 +63,8 @@ internal sealed partial class WorkflowRun
         };
         if (version < oldest || version > current)
         {
-            DivergedAt ??= _at;
-            Trouble ??=
+            DivergedAt ??= _position;
+            BlockedReason ??=
                 $"The workflow began with version {version}, but the code supports only versions {oldest} "
                 + $"to {current}.";
             version = current;
@@ -91,12 +91,12 @@ internal sealed partial class WorkflowRun
     /// </summary>
     private HistoryItem? SkipChanges()
     {
-        while (_at < history.Count && history[_at].Kind == HistoryKind.Change)
+        while (_position < history.Count && history[_position].Kind == HistoryKind.Change)
         {
-            Pass();
+            MoveNext();
         }
 
-        return _at < history.Count ? history[_at] : null;
+        return _position < history.Count ? history[_position] : null;
     }
 
     /// <summary>Stops the workflow because its code does not match the recorded history.</summary>
@@ -108,14 +108,21 @@ internal sealed partial class WorkflowRun
     /// </param>
     private void Diverge(string instead, int? recordedAt = null)
     {
-        var steps = history.Take(_at).Where(item => item.IsStep).TakeLast(3);
+        var steps = history.Take(_position).Where(item => item.IsStep).TakeLast(3);
         var before = string.Concat(steps.Select(step => $"{step}, "));
-        var recorded = history[recordedAt ?? _at] is { IsStep: true } next ? $"{next}" : "nothing";
-        var number = history.Skip(_at).FirstOrDefault(item => item.IsStep)?.Step ?? _lastBegun;
-        DivergedAt = _at;
-        Trouble =
+        var recorded = history[recordedAt ?? _position] is { IsStep: true } next
+            ? $"{next}"
+            : "nothing";
+        var number =
+            history.Skip(_position).FirstOrDefault(item => item.IsStep)?.Step ?? _lastBegun;
+        DivergedAt = _position;
+        BlockedReason =
             $"The code no longer matches the history at step {number}. History: {before}{recorded}. "
             + $"Code: {before}{instead}."
-            + (_undoing is null ? "" : $" The code failed: {WorkflowLimits.Cut(_undoing)}");
+            + (
+                _compensationCause is null
+                    ? ""
+                    : $" The code failed: {WorkflowLimits.Truncate(_compensationCause)}"
+            );
     }
 }

@@ -16,7 +16,7 @@ internal sealed partial class WorkflowRun(
     Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
 )
 {
-    private const string Foreign =
+    private const string ForeignTaskMessage =
         "The code awaited a task that does not belong to the workflow. Use the methods of the "
         + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
 
@@ -29,10 +29,10 @@ internal sealed partial class WorkflowRun(
     private readonly TurnScheduler _scheduler = new();
 
     // Position of the next item of the history.
-    private int _at;
+    private int _position;
 
     // Error that triggered the compensations. Null if no compensations are running.
-    private string? _undoing;
+    private string? _compensationCause;
     private long _undoneFromBytes;
 
     // Bounds of the Undone range. _lastBegun is the number of the most recently started step.
@@ -72,7 +72,7 @@ internal sealed partial class WorkflowRun(
     public long NowMs { get; private set; }
 
     /// <summary>Whether the workflow's code has ended.</summary>
-    public bool IsOver { get; private set; }
+    public bool HasEnded { get; private set; }
 
     /// <summary>Result of the workflow's code. Null if the code failed or has not ended.</summary>
     public InvocationResult? Result { get; private set; }
@@ -84,7 +84,7 @@ internal sealed partial class WorkflowRun(
     public bool IsCancelled { get; private set; }
 
     /// <summary>Reason why the workflow's code cannot continue. Null if it can.</summary>
-    public string? Trouble { get; private set; }
+    public string? BlockedReason { get; private set; }
 
     /// <summary>
     /// Index of the first history item that does not match the workflow's code. Null if all items match.
@@ -94,7 +94,7 @@ internal sealed partial class WorkflowRun(
     /// <summary>
     /// Input of the next run after <c>ContinueAsNew</c>. Null if the code has not called that method.
     /// </summary>
-    public ReadOnlyMemory<byte>? Next { get; set; }
+    public ReadOnlyMemory<byte>? NextInput { get; set; }
 
     /// <summary>Events and cancellations that the workflow's code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
@@ -104,7 +104,7 @@ internal sealed partial class WorkflowRun(
             .Select(at => history[at])
             .Concat(
                 history
-                    .Skip(_at)
+                    .Skip(_position)
                     .Where(item => item.Kind is HistoryKind.Raised or HistoryKind.Cancelled)
             )
             .Concat(
@@ -138,7 +138,7 @@ internal sealed partial class WorkflowRun(
     /// </summary>
     public void Advance()
     {
-        while (Trouble is null && !IsOver && SkipChanges() is { } item)
+        while (BlockedReason is null && !HasEnded && SkipChanges() is { } item)
         {
             if (item.IsStep)
             {
@@ -146,22 +146,22 @@ internal sealed partial class WorkflowRun(
                 return;
             }
 
-            Pass();
+            MoveNext();
             _scheduler.Run(() => Receive(item));
-            if (_stopped is not null && _open.Count == 0 && !IsOver)
+            if (_stopped is not null && _open.Count == 0 && !HasEnded)
             {
                 _scheduler.Run(Cancel);
             }
 
-            if (_scheduler.WasDisturbed)
+            if (_scheduler.WasResumedExternally)
             {
-                Trouble ??= Foreign;
+                BlockedReason ??= ForeignTaskMessage;
             }
         }
 
-        if (!IsOver && _at > 0 && _open.Count == 0)
+        if (!HasEnded && _position > 0 && _open.Count == 0)
         {
-            Trouble ??= Foreign;
+            BlockedReason ??= ForeignTaskMessage;
         }
     }
 
@@ -188,13 +188,13 @@ internal sealed partial class WorkflowRun(
         Func<HistoryItem, OpenStep>? open = null
     )
     {
-        DemandCurrent();
-        if (Trouble is not null || IsOver)
+        EnsureCurrent();
+        if (BlockedReason is not null || HasEnded)
         {
             return new OpenStep(new HistoryItem(kind, 0, 0));
         }
 
-        if (PassAbandoned())
+        if (TrySkipAbandoned())
         {
             RequestCancellation(abandonsCalls: true);
         }
@@ -207,8 +207,9 @@ internal sealed partial class WorkflowRun(
 
         // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
         // replay must throw the same exception.
-        DemandRoom();
-        var item = kind == HistoryKind.Change ? history.ElementAtOrDefault(_at) : SkipChanges();
+        EnsureWithinLimits();
+        var item =
+            kind == HistoryKind.Change ? history.ElementAtOrDefault(_position) : SkipChanges();
         if (item is null)
         {
             item = new HistoryItem(kind, LastStep + 1, Math.Max(NowMs, EarliestMs)) { Name = name };
@@ -222,11 +223,11 @@ internal sealed partial class WorkflowRun(
             return new OpenStep(new HistoryItem(kind, 0, 0));
         }
 
-        Pass();
+        MoveNext();
         var step = open?.Invoke(item) ?? new OpenStep(item);
         if (item.IsInstant)
         {
-            step.End(item.IsRefused ? item with { Kind = HistoryKind.Failed } : null);
+            step.End(item.IsRejected ? item with { Kind = HistoryKind.Failed } : null);
         }
         else if (kind == HistoryKind.Wait && TakeRaised(step) is { } raised)
         {
@@ -234,7 +235,7 @@ internal sealed partial class WorkflowRun(
         }
         else
         {
-            step.After = _at - Steps;
+            step.InputsAtStart = _position - Steps;
             _open.Add(step.Number, step);
             if (kind == HistoryKind.Step)
             {
@@ -246,17 +247,17 @@ internal sealed partial class WorkflowRun(
     }
 
     /// <summary>Adds code that runs if the workflow fails.</summary>
-    public void Compensate(Func<Task> undo)
+    public void AddCompensation(Func<Task> undo)
     {
-        DemandCurrent();
+        EnsureCurrent();
         _firstUndone ??= _lastBegun;
         _compensations.Push(undo);
     }
 
     /// <summary>Moves past the next item of the history.</summary>
-    private void Pass()
+    private void MoveNext()
     {
-        var item = history[_at++];
+        var item = history[_position++];
         Bytes += item.Bytes;
         if (item.IsStep)
         {
@@ -274,7 +275,7 @@ internal sealed partial class WorkflowRun(
                 _ = RunAsync(item.Data);
                 break;
             case HistoryKind.Raised:
-                if (WaitFor(item.Name) is { } waiting)
+                if (FindWaitingStep(item.Name) is { } waiting)
                 {
                     if (waiting.Accepts(item))
                     {
@@ -282,7 +283,7 @@ internal sealed partial class WorkflowRun(
                     }
                     else
                     {
-                        history[_at - 1] = item with { Type = HistoryItem.Refused };
+                        history[_position - 1] = item with { Type = HistoryItem.Rejected };
                     }
                 }
                 else
@@ -292,7 +293,7 @@ internal sealed partial class WorkflowRun(
                         _raised.Add(item.Name, events = new Queue<int>());
                     }
 
-                    events.Enqueue(_at - 1);
+                    events.Enqueue(_position - 1);
                 }
 
                 break;
@@ -369,14 +370,14 @@ internal sealed partial class WorkflowRun(
             error = Describe(failure);
         }
 
-        if (PassAbandoned() || (_isAbandoned && _stopped is not null))
+        if (TrySkipAbandoned() || (_isAbandoned && _stopped is not null))
         {
             (result, error) = (null, error ?? OpenStep.CancelledText);
             IsCancelled = true;
         }
 
         _stopped = null;
-        _undoing = error;
+        _compensationCause = error;
         Undone = error is not null && _firstUndone is { } first ? new(first, _lastBegun) : null;
         _undoneFromBytes = Math.Max(Bytes, WorkflowLimits.HistoryBytesMax);
         while (error is not null && _compensations.TryPop(out var undo))
@@ -392,12 +393,15 @@ internal sealed partial class WorkflowRun(
         }
 
         (Result, Error) = (result, error);
-        if (Trouble is null && history.FindIndex(_at, IsRequired) is >= 0 and var recorded)
+        if (
+            BlockedReason is null
+            && history.FindIndex(_position, IsRequired) is >= 0 and var recorded
+        )
         {
             Diverge("end", recorded);
         }
 
-        IsOver = Trouble is null;
+        HasEnded = BlockedReason is null;
     }
 
     private static string Describe(Exception failure) =>
@@ -409,10 +413,10 @@ internal sealed partial class WorkflowRun(
     /// Returns the newest step that is waiting for the named event. The workflow may have abandoned
     /// older steps with <c>Task.WhenAny</c>. If several steps began together, returns the first.
     /// </summary>
-    private OpenStep? WaitFor(string name) =>
+    private OpenStep? FindWaitingStep(string name) =>
         _open
             .Values.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
-            .MaxBy(step => step.After);
+            .MaxBy(step => step.InputsAtStart);
 
     private HistoryItem? TakeRaised(OpenStep wait)
     {
@@ -428,7 +432,7 @@ internal sealed partial class WorkflowRun(
     }
 
     /// <summary>Throws if the calling code is not the workflow's own code.</summary>
-    public void DemandCurrent()
+    public void EnsureCurrent()
     {
         if (!IsCurrent)
         {
@@ -439,9 +443,9 @@ internal sealed partial class WorkflowRun(
         }
     }
 
-    private void DemandRoom()
+    private void EnsureWithinLimits()
     {
-        var (stepsMax, bytesMax) = _undoing is null
+        var (stepsMax, bytesMax) = _compensationCause is null
             ? (WorkflowLimits.StepsMax, WorkflowLimits.HistoryBytesMax)
             : (
                 WorkflowLimits.StepsMax + WorkflowLimits.CompensationStepsMax,

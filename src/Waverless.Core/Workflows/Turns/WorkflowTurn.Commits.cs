@@ -37,9 +37,11 @@ internal sealed partial class WorkflowTurn
         Put(
             _status with
             {
-                State = _run.Trouble is null ? WorkflowState.Running : WorkflowState.NeedsAttention,
-                Error = _run.Trouble,
-                WaitsFor = _run.Trouble is null
+                State = _run.BlockedReason is null
+                    ? WorkflowState.Running
+                    : WorkflowState.NeedsAttention,
+                Error = _run.BlockedReason,
+                WaitsFor = _run.BlockedReason is null
                     ? [.. _run.Open.Take(10).Select(step => step.ToString())]
                     : [],
             }
@@ -85,9 +87,9 @@ internal sealed partial class WorkflowTurn
                 _effects.Remove(item.Step);
             }
 
-            if (item.DueMs != 0 && !_run.IsOver && _run.IsOpen(item.Step))
+            if (item.DueMs != 0 && !_run.HasEnded && _run.IsOpen(item.Step))
             {
-                EndPause(item);
+                SchedulePauseEnd(item);
             }
 
             _records.Append(_cause, item);
@@ -110,7 +112,7 @@ internal sealed partial class WorkflowTurn
 
         // The final commit of a workflow rewrites all its records. If the history is large, commit
         // the pending changes first to keep the final commit smaller.
-        if (_run.IsOver && _records.Bytes > WorkflowLimits.BytesPerCommit)
+        if (_run.HasEnded && _records.Bytes > WorkflowLimits.BytesPerCommit)
         {
             await CheckpointAsync();
         }
@@ -136,7 +138,7 @@ internal sealed partial class WorkflowTurn
     {
         var lifetime = Lifetime;
         _records.WriteTo(_batch.Commit, lifetime < OneMillisecond ? OneMillisecond : lifetime);
-        Keep(loaded);
+        CacheIfReusable(loaded);
         var result = await context.Host.CommitAsync(_batch, CancellationToken.None);
         return result.IsCommitted
             ? InvocationResult.Completed()
@@ -162,6 +164,6 @@ internal sealed partial class WorkflowTurn
         await _host.CheckpointAsync(_batch, transaction);
         _batch.Clear();
         _effectBytes = 0;
-        Failpoints.Pass(Failpoint.StepRecorded);
+        Failpoints.Hit(Failpoint.StepRecorded);
     }
 }

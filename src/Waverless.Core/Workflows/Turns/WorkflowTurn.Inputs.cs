@@ -65,7 +65,7 @@ internal sealed partial class WorkflowTurn
                 return false;
         }
 
-        var received = Received();
+        var received = ToHistoryItem();
         if (_status.HasEnded || !HasStarted)
         {
             // The workflow is not running, so store the input for later. A workflow that has not
@@ -119,14 +119,14 @@ internal sealed partial class WorkflowTurn
     private TimeSpan? TimeLeft() =>
         _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
         && step.DueMs - step.TimeMs > MessageLimits.DelayMax.TotalMilliseconds
-        && step.DueMs > NowMs + EarlyMsMax
+        && step.DueMs > NowMs + ClockSkewMsMax
             ? TimeSpan.FromMilliseconds(step.DueMs - NowMs)
             : null;
 
     /// <summary>
     /// Converts the message to a history item. Null if the message only resumes the workflow's code.
     /// </summary>
-    private HistoryItem? Received()
+    private HistoryItem? ToHistoryItem()
     {
         HistoryKind? kind = input.Kind switch
         {
@@ -148,7 +148,7 @@ internal sealed partial class WorkflowTurn
         }
 
         return kind is { } known
-            ? Fit(
+            ? LimitOutcome(
                 new HistoryItem(known, input.Step, NowMs)
                 {
                     Name = input.Name,
@@ -164,7 +164,7 @@ internal sealed partial class WorkflowTurn
     /// Replaces a step's outcome with a short error if the history is full. This can happen only
     /// with parallel or retried steps.
     /// </summary>
-    private HistoryItem Fit(HistoryItem outcome, long historyBytes)
+    private HistoryItem LimitOutcome(HistoryItem outcome, long historyBytes)
     {
         const string Full = "The history of the workflow is full. Call ContinueAsNew earlier.";
         var isLong = outcome.Kind == HistoryKind.Retrying || outcome.Data.Length > Full.Length;
@@ -247,7 +247,7 @@ internal sealed partial class WorkflowTurn
 
         foreach (var pause in due.Values)
         {
-            EndPause(pause);
+            SchedulePauseEnd(pause);
         }
     }
 }

@@ -34,13 +34,13 @@ internal sealed partial class WorkflowTurn
                 batch.Add(MessageOf(target, payload, isJson, item.Step, child));
                 if (AddEffects(item.Step, batch) is { } error)
                 {
-                    return item with { Type = HistoryItem.Refused, Data = error };
+                    return item with { Type = HistoryItem.Rejected, Data = error };
                 }
 
                 return item with
                 {
                     Type = child,
-                    Data = payload.Length <= WorkflowLimits.ShownBytesMax ? payload : default,
+                    Data = payload.Length <= WorkflowLimits.CallInputBytesMax ? payload : default,
                 };
             }
         );
@@ -92,7 +92,7 @@ internal sealed partial class WorkflowTurn
                 )
                 {
                     Request = new WorkflowInput(WorkflowInputKind.Cancel).Encode(),
-                    IsOfWorkflow = true,
+                    IsFromWorkflow = true,
                 }
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
@@ -109,7 +109,7 @@ internal sealed partial class WorkflowTurn
     /// Sends the workflow a delayed message that arrives when a pause, a timeout or a retry delay has
     /// elapsed.
     /// </summary>
-    private void EndPause(HistoryItem item)
+    private void SchedulePauseEnd(HistoryItem item)
     {
         // item.TimeMs is in the future if the clock was set back after the item was recorded.
         var leftMs = item.DueMs - Math.Max(NowMs, item.TimeMs);
@@ -135,7 +135,7 @@ internal sealed partial class WorkflowTurn
             {
                 Home = _call.Home,
                 Request = message.Encode(),
-                IsOfWorkflow = true,
+                IsFromWorkflow = true,
             }
         );
 
@@ -153,7 +153,7 @@ internal sealed partial class WorkflowTurn
             {
                 Home = target.App == Address.App ? _call.Home : null,
                 Job = new JobTag("", Caller: caller),
-                IsOfWorkflow = true,
+                IsFromWorkflow = true,
 
                 // The flag marks a JSON string, so that a string parameter of the called function
                 // receives the decoded text without quotation marks.
@@ -166,7 +166,7 @@ internal sealed partial class WorkflowTurn
                     WorkflowInputKind.Start,
                     Type: caller.ToString()
                 ).Encode(),
-                IsOfWorkflow = true,
+                IsFromWorkflow = true,
             };
     }
 
@@ -176,7 +176,7 @@ internal sealed partial class WorkflowTurn
         // the same id but different functions would create the same child id.
         var parent = SHA256.HashData(Encoding.UTF8.GetBytes(Address.ToString())).AsSpan(0, 3);
         var id = $"{_id}-child-{step}-{Convert.ToHexStringLower(parent)}";
-        return WorkflowLimits.RefuseId(id) is null ? id : _host.Records.NewKey();
+        return WorkflowLimits.ValidateId(id) is null ? id : _host.Records.NewKey();
     }
 
     private void Reply(
@@ -191,7 +191,7 @@ internal sealed partial class WorkflowTurn
                 Home = parent.Home,
                 IsReply = true,
                 Request = new WorkflowInput(kind, parent.Step, Type: type).Encode(),
-                IsOfWorkflow = true,
+                IsFromWorkflow = true,
             }
         );
 
@@ -204,11 +204,11 @@ internal sealed partial class WorkflowTurn
     {
         try
         {
-            _host.Demand(batch);
+            _host.DemandAccess(batch);
         }
         catch (InvocationRefusedException refused)
         {
-            return Encoding.UTF8.GetBytes(WorkflowLimits.Cut(refused.Message));
+            return Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(refused.Message));
         }
 
         _effects.Add(step, batch);

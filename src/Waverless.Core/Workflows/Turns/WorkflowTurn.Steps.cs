@@ -17,11 +17,11 @@ internal sealed partial class WorkflowTurn
     /// Whether further steps must begin in another invocation, because this invocation has used half of its
     /// timeout or the node is stopping.
     /// </summary>
-    private bool IsLate =>
-        Stops.IsCancellationRequested
-        || _host.Time.GetElapsedTime(_call.Began) > _call.Function.Limits.Timeout / 2;
+    private bool ShouldYield =>
+        StoppingToken.IsCancellationRequested
+        || _host.Time.GetElapsedTime(_call.StartTimestamp) > _call.Function.Limits.Timeout / 2;
 
-    private bool IsEnding => _run.IsOver || _run.Trouble is not null;
+    private bool IsEnding => _run.HasEnded || _run.BlockedReason is not null;
 
     /// <summary>
     /// Runs steps until none is left. Returns false if the workflow must continue in another invocation.
@@ -39,7 +39,7 @@ internal sealed partial class WorkflowTurn
                 }
 
                 var isReady = !IsEnding && _run.HasReadySteps;
-                var mayStart = isReady && !IsLate;
+                var mayStart = isReady && !ShouldYield;
                 if (!mayStart && _running == 0)
                 {
                     return !isReady && !isInterrupted;
@@ -58,7 +58,7 @@ internal sealed partial class WorkflowTurn
 
                 for (var end = await NextEndAsync(); end is not null; end = TakeEnd())
                 {
-                    Failpoints.Pass(Failpoint.StepRan);
+                    Failpoints.Hit(Failpoint.StepRan);
                     isInterrupted |= !await RecordAsync(end);
                 }
             }
@@ -115,7 +115,7 @@ internal sealed partial class WorkflowTurn
                 await scope.ConnectAsync(ct);
             }
 
-            outcome = OutcomeOf(step, await TurnScheduler.Apart(() => step.Code!(ct)));
+            outcome = OutcomeOf(step, await TurnScheduler.RunOutside(() => step.Code!(ct)));
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
@@ -136,7 +136,7 @@ internal sealed partial class WorkflowTurn
             await scope.ReleaseAsync();
         }
 
-        Ended(new StepEnd(outcome, hasChangedRows ? scope : null));
+        OnStepEnded(new StepEnd(outcome, hasChangedRows ? scope : null));
     }
 
     /// <summary>
@@ -145,12 +145,12 @@ internal sealed partial class WorkflowTurn
     /// </summary>
     private async ValueTask<bool> RecordAsync(StepEnd end)
     {
-        if (end.Outcome.Kind != HistoryKind.Completed && Stops.IsCancellationRequested)
+        if (end.Outcome.Kind != HistoryKind.Completed && StoppingToken.IsCancellationRequested)
         {
             return false;
         }
 
-        var outcome = Fit(end.Outcome, _run.Bytes);
+        var outcome = LimitOutcome(end.Outcome, _run.Bytes);
         if (end.Sql is not { } scope)
         {
             _mustSave = true;
@@ -179,7 +179,7 @@ internal sealed partial class WorkflowTurn
         }
     }
 
-    private void Ended(StepEnd end)
+    private void OnStepEnded(StepEnd end)
     {
         TaskCompletionSource? signal;
         lock (_ended)
@@ -241,14 +241,14 @@ internal sealed partial class WorkflowTurn
             : ErrorClass.Failed;
         var attempts = step.FailedAttempts + 1;
         var retry = _call.Function.Retry;
-        if (_host.Retries.After(attempts, retry, error, step.AttemptsMax) is not { } wait)
+        if (_host.Retries.GetDelay(attempts, retry, error, step.AttemptsMax) is not { } wait)
         {
             return Failure(step.Number, text);
         }
 
         return new HistoryItem(HistoryKind.Retrying, step.Number, NowMs)
         {
-            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Cut(text)),
+            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(text)),
             DueMs = NowMs + (long)wait.TotalMilliseconds,
         };
     }
@@ -256,7 +256,7 @@ internal sealed partial class WorkflowTurn
     private HistoryItem Failure(long step, string text) =>
         new(HistoryKind.Failed, step, NowMs)
         {
-            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Cut(text)),
+            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(text)),
         };
 
     /// <summary>The outcome of one attempt to run a step.</summary>

@@ -25,7 +25,7 @@ internal sealed partial class WorkflowTurn(
     /// Tolerance for clock skew in milliseconds. A workflow's pause counts as over if no more than
     /// this time remains.
     /// </summary>
-    private const int EarlyMsMax = 1_000;
+    private const int ClockSkewMsMax = 1_000;
 
     private readonly IWorkflowHost _host =
         context.Host as IWorkflowHost
@@ -68,7 +68,7 @@ internal sealed partial class WorkflowTurn(
     private DateTimeOffset Now => _host.Time.GetUtcNow();
 
     /// <summary>Cancelled when the node stops.</summary>
-    private CancellationToken Stops => context.CallerToken;
+    private CancellationToken StoppingToken => context.CallerToken;
 
     /// <summary>Continues the workflow.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -82,7 +82,7 @@ internal sealed partial class WorkflowTurn(
         }
         catch (StorageException failure)
         {
-            throw _host.Refusal(failure);
+            throw _host.ToException(failure);
         }
         finally
         {
@@ -98,10 +98,10 @@ internal sealed partial class WorkflowTurn(
         var store = new RecordReader(_host.Engine, _call.Home, _host.EventRevision);
         var stored = await store.ReadRecordAsync(
             WorkflowRecords.KeyOf(Address.Function, _id),
-            Stops
+            StoppingToken
         );
         var status = stored is { } json ? WorkflowJson.Read(Address, _id, json) : null;
-        if (!Concerns(status))
+        if (!CanAffect(status))
         {
             return InvocationResult.Completed();
         }
@@ -119,7 +119,7 @@ internal sealed partial class WorkflowTurn(
             loaded = await AbandonAsync(at);
         }
 
-        if (_run.Trouble is not null)
+        if (_run.BlockedReason is not null)
         {
             Stop(inputs);
             return await CommitAsync(null);
@@ -140,7 +140,7 @@ internal sealed partial class WorkflowTurn(
     /// <summary>
     /// Returns whether the incoming message can change a workflow with the given status.
     /// </summary>
-    private bool Concerns(Workflow? status) =>
+    private bool CanAffect(Workflow? status) =>
         input.Kind switch
         {
             WorkflowInputKind.Start => true,
@@ -161,7 +161,7 @@ internal sealed partial class WorkflowTurn(
         if (
             loaded is not null
             && input.Kind != WorkflowInputKind.Rewind
-            && await loaded.Records.AreStoredAsync(store, Stops)
+            && await loaded.Records.AreStoredAsync(store, StoppingToken)
         )
         {
             (_records, _history) = (loaded.Records, loaded.Run.History);
@@ -170,7 +170,7 @@ internal sealed partial class WorkflowTurn(
         {
             loaded = null;
             _records = new WorkflowRecords(Address.Function, _id);
-            _history = await _records.LoadAsync(store, Stops);
+            _history = await _records.LoadAsync(store, StoppingToken);
         }
 
         _saved = _history.Count;
@@ -207,7 +207,7 @@ internal sealed partial class WorkflowTurn(
         _status = _status with { LastStep = _run.LastStep };
         _history = [.. _history.Take(at), new HistoryItem(HistoryKind.Abandoned, 0, NowMs)];
         var loaded = Resume(null);
-        if (_run.Trouble is null)
+        if (_run.BlockedReason is null)
         {
             _records.RemoveAll();
             _saved = 0;
@@ -220,12 +220,12 @@ internal sealed partial class WorkflowTurn(
     /// <summary>
     /// Caches a workflow in memory if a later turn can resume the workflow without a replay.
     /// </summary>
-    private void Keep(LoadedWorkflow? loaded)
+    private void CacheIfReusable(LoadedWorkflow? loaded)
     {
         // A workflow is not cached if its code has resolved services outside a step. The services are
         // disposed when the turn ends, so the code must be replayed to resolve them again.
         if (
-            loaded is { Run: { IsOver: false, Trouble: null }, Records.Waiting: [] }
+            loaded is { Run: { HasEnded: false, BlockedReason: null }, Records.Waiting: [] }
             && _ownScope is null
             && !_status.HasEnded
         )
@@ -259,7 +259,7 @@ internal sealed partial class WorkflowTurn(
     private void Conclude(bool isPaused)
     {
         _status = _status with { Steps = _run.Steps, Undone = _run.Undone };
-        if (!_run.IsOver)
+        if (!_run.HasEnded)
         {
             if (isPaused)
             {
@@ -273,7 +273,7 @@ internal sealed partial class WorkflowTurn(
             var state = _run.IsCancelled ? WorkflowState.Cancelled : WorkflowState.Failed;
             End(state, _run.Error, null);
         }
-        else if (_run.Next is { } next)
+        else if (_run.NextInput is { } next)
         {
             ContinueAsNew(next);
         }
@@ -307,7 +307,7 @@ internal sealed partial class WorkflowTurn(
             );
         }
 
-        if (!isRecheck || _status.Error != _run.Trouble)
+        if (!isRecheck || _status.Error != _run.BlockedReason)
         {
             PutUnfinished();
         }
@@ -319,7 +319,7 @@ internal sealed partial class WorkflowTurn(
             _status with
             {
                 State = state,
-                Error = string.IsNullOrEmpty(error) ? null : WorkflowLimits.Cut(error),
+                Error = string.IsNullOrEmpty(error) ? null : WorkflowLimits.Truncate(error),
                 Result = result,
                 WaitsFor = [],
                 EndedAt = Now,

@@ -6,7 +6,7 @@ namespace Waverless.Generators.Reading.Clients;
 /// <summary>Creates the methods of a client from the methods of functions.</summary>
 internal static class ClientMethods
 {
-    private const string End = "Async";
+    private const string AsyncSuffix = "Async";
 
     private const string Metadata = "global::System.Text.Json.Serialization.Metadata.JsonTypeInfo";
 
@@ -19,25 +19,29 @@ internal static class ClientMethods
         var isCalled =
             method.Find(Names.Http) is not null
             || method.Find(Names.Rpc) is not null
-            || Names.Starts.All(name => name == Names.Function || method.Find(name) is null);
+            || Names.TriggerAttributes.All(name =>
+                name == Names.Function || method.Find(name) is null
+            );
         if (!isCalled)
         {
             return null;
         }
 
-        var type = AnswerReader.ValueOf(method);
+        var type = ReturnValueReader.ValueOf(method);
         var (result, call) = type is null
             ? (Names.Result, "Call")
             : Names.Of(type) switch
             {
                 "string" => ("string", "CallText"),
                 "byte[]" or Names.Memory => ("byte[]", "CallBytes"),
-                _ when json.Knows(type) => (Names.OfNullable(type), "CallJson"),
+                _ when json.Contains(type) => (Names.OfNullable(type), "CallJson"),
                 _ => (Names.Result, "Call"),
             };
         return new ClientMethod(
             function.Address,
-            method.Name.EndsWith(End, StringComparison.Ordinal) ? method.Name : method.Name + End,
+            method.Name.EndsWith(AsyncSuffix, StringComparison.Ordinal)
+                ? method.Name
+                : method.Name + AsyncSuffix,
             result,
             call,
             call == "CallJson" ? MetadataOf(type!, json) : null,
@@ -53,7 +57,7 @@ internal static class ClientMethods
     private static ClientParameter Read(IParameterSymbol parameter, string source, JsonTypes json)
     {
         var name = $"@{parameter.Name}";
-        var known = json.Knows(parameter.Type)
+        var known = json.Contains(parameter.Type)
             ? parameter.Type
             : ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
         var input = source switch
@@ -70,7 +74,7 @@ internal static class ClientMethods
         return new ClientParameter(
             Names.OfNullable(parameter.Type),
             name,
-            parameter.HasExplicitDefaultValue ? ParameterShape.Substitute(parameter) : null,
+            parameter.HasExplicitDefaultValue ? ParameterShape.DefaultValueOf(parameter) : null,
             input
         );
     }

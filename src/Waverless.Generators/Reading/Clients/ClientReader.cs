@@ -44,7 +44,7 @@ internal static class ClientReader
             )
             : new ClientReadResult(
                 null,
-                Finding.At(Rules.BadClient, Names.PlaceOf(attribute, type), type.Name, why)
+                Finding.At(Rules.BadClient, Names.LocationOf(attribute, type), type.Name, why)
             );
     }
 

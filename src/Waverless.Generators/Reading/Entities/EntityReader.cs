@@ -48,7 +48,7 @@ internal sealed class EntityReader
 
     private EntityModel? Read()
     {
-        if (BadType() is { } refusal)
+        if (ValidateType() is { } refusal)
         {
             Report(Rules.BadEntity, refusal);
             return null;
@@ -92,7 +92,7 @@ internal sealed class EntityReader
         );
     }
 
-    private string? BadType() =>
+    private string? ValidateType() =>
         _type.ContainingType is not null ? "it must not be nested in another type"
         : _type.IsGenericType ? "it must not be generic"
         : _type.IsAbstract ? "it must not be abstract"
@@ -105,7 +105,7 @@ internal sealed class EntityReader
         var pieces = new List<KeyPiece>();
         var reason = PlaceholderNames.Check(text, out var names);
         _ = KeyTemplateSyntax.Split(text, out pattern, out _);
-        reason ??= Refuse(text, pattern, names);
+        reason ??= ValidatePattern(text, pattern, names);
         if (reason is not null)
         {
             Report(Rules.BadEntityKey, reason, text);
@@ -145,7 +145,7 @@ internal sealed class EntityReader
         return pieces;
     }
 
-    private static string? Refuse(string text, string pattern, List<string?> names) =>
+    private static string? ValidatePattern(string text, string pattern, List<string?> names) =>
         text.StartsWith("{") || text.StartsWith("@") || text.StartsWith("~")
             ? "must begin with text, such as 'booking_', and not with '@' or '~'"
         : pattern.Contains("{*}") || pattern.Contains("*") ? "must not contain '*'"
@@ -169,9 +169,9 @@ internal sealed class EntityReader
 
         if (!JsonTypes.IsContext(context))
         {
-            _findings.Add(Finding.At(Rules.BadJson, Place, Names.Short(context)));
+            _findings.Add(Finding.At(Rules.BadJson, AttributeLocation, Names.Short(context)));
         }
-        else if (!JsonTypes.Of(context).Knows(_type))
+        else if (!JsonTypes.Of(context).Contains(_type))
         {
             Report(
                 Rules.BadEntity,
@@ -183,8 +183,8 @@ internal sealed class EntityReader
         return Names.Of(context);
     }
 
-    private Location? Place => Names.PlaceOf(_attribute, _type);
+    private Location? AttributeLocation => Names.LocationOf(_attribute, _type);
 
     private void Report(DiagnosticDescriptor rule, string why, string? subject = null) =>
-        _findings.Add(Finding.At(rule, Place, subject ?? _type.Name, why));
+        _findings.Add(Finding.At(rule, AttributeLocation, subject ?? _type.Name, why));
 }

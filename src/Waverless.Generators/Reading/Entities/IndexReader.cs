@@ -49,19 +49,19 @@ internal sealed class IndexReader(
             : names.Length > PropertiesMax ? $"has more than {PropertiesMax} properties"
             : names.Distinct().Count() < names.Length ? "contains a property twice"
             : indexes.Exists(index => index.SequenceEqual(names)) ? "exists already"
-            : names.Select(Refuse).FirstOrDefault(why => why is not null);
+            : names.Select(Validate).FirstOrDefault(why => why is not null);
         if (reason is null)
         {
             indexes.Add(names!);
             return;
         }
 
-        var place = Names.PlaceOf(attribute, symbol);
+        var place = Names.LocationOf(attribute, symbol);
         var name = string.Join(", ", names ?? [symbol.Name]);
         findings.Add(Finding.At(Rules.BadIndex, place, name, type.Name, reason));
     }
 
-    private string? Refuse(string name) =>
+    private string? Validate(string name) =>
         properties.Find(property => property.Name == name) is not { } property
             ? $"names '{name}', which is not a property"
         : SimpleTypes.CanIndex(property.Type) ? null

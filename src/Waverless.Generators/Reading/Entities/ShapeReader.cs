@@ -58,7 +58,7 @@ internal sealed class ShapeReader(INamedTypeSymbol type, List<IPropertySymbol> p
                     property.Name,
                     Names.OfNullable(property.Type),
                     converters,
-                    MissingOf(property, parameter)
+                    DefaultValueOf(property, parameter)
                 )
             );
         }
@@ -72,7 +72,7 @@ internal sealed class ShapeReader(INamedTypeSymbol type, List<IPropertySymbol> p
             && SymbolEqualityComparer.Default.Equals(property.Type, parameter.Type)
         );
 
-    private static string MissingOf(IPropertySymbol property, IParameterSymbol? parameter)
+    private static string DefaultValueOf(IPropertySymbol property, IParameterSymbol? parameter)
     {
         if (parameter is not { HasExplicitDefaultValue: true, ExplicitDefaultValue: { } value })
         {

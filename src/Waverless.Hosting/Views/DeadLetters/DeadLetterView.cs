@@ -26,29 +26,29 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
 
     public IViewMerge? Merge => null;
 
-    public async ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         if (query["id"] is { } text)
         {
             return DeadLetterId.TryParse(text, out var id)
-                ? await AnswerAsync(id, ct)
-                : DeadLetterAnswers.Of(text, null);
+                ? await RespondAsync(id, ct)
+                : DeadLetterResponses.Of(text, null);
         }
 
         return DeadLetterFilter.TryRead(query, out var wanted, out var problem)
-            ? await AnswerAsync(wanted, ct)
-            : ViewAnswer.Refuse(ViewAnswer.BadRequest, problem);
+            ? await RespondAsync(wanted, ct)
+            : ViewResponse.Error(ViewResponse.BadRequest, problem);
     }
 
-    private async ValueTask<ViewAnswer> AnswerAsync(DeadLetterId id, CancellationToken ct) =>
+    private async ValueTask<ViewResponse> RespondAsync(DeadLetterId id, CancellationToken ct) =>
         name switch
         {
             Replay => Count(await node.DeadLetters.ReplayAsync(id, ct) ? 1 : 0),
             Drop => Count(await node.DeadLetters.DropAsync(id, ct) ? 1 : 0),
-            _ => DeadLetterAnswers.Of($"{id}", await node.DeadLetters.FindAsync(id, ct)),
+            _ => DeadLetterResponses.Of($"{id}", await node.DeadLetters.FindAsync(id, ct)),
         };
 
-    private async ValueTask<ViewAnswer> AnswerAsync(DeadLetterQuery query, CancellationToken ct)
+    private async ValueTask<ViewResponse> RespondAsync(DeadLetterQuery query, CancellationToken ct)
     {
         switch (name)
         {
@@ -58,7 +58,7 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
                 return Count(await node.OwnDeadLetters.DropAllAsync(query, ct));
             default:
                 var page = await node.OwnDeadLetters.ListAsync(query, ct);
-                return ViewAnswer.Of(json =>
+                return ViewResponse.Of(json =>
                     DeadLetterJson.WritePage(
                         json,
                         page.Letters.Select(letter => (default(NodeId?), letter)),
@@ -68,6 +68,6 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
         }
     }
 
-    private static ViewAnswer Count(int count) =>
-        ViewAnswer.Of(json => json.WriteNumber("count", count));
+    private static ViewResponse Count(int count) =>
+        ViewResponse.Of(json => json.WriteNumber("count", count));
 }

@@ -21,7 +21,7 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
 
     public IViewMerge? Merge => MergedGraph.Instance;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
         var catalog = node.Catalog.Current;
         var waiting = node
@@ -31,9 +31,9 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
                 )
             )
             .GroupBy(lane => lane.Function, lane => lane.Item2)
-            .ToDictionary(lane => lane.Key, lane => Waiting.Of(lane));
+            .ToDictionary(lane => lane.Key, lane => PendingBacklog.Of(lane));
         return new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
             {
                 WriteFunctions(json, catalog);
                 json.WriteStartArray(MergedGraph.Edges);
@@ -73,14 +73,14 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
         CatalogSnapshot catalog,
         FunctionAddress from,
         FunctionAddress to,
-        Waiting waiting
+        PendingBacklog waiting
     )
     {
         var perRun =
             catalog.TryFind(from.App, from.Function, out var function)
             && function.Profile is { } profile
             && profile[Measure.Run].All.Total is > 0 and var runs
-                ? TimesSetOff(profile, to) / runs
+                ? TriggerCount(profile, to) / runs
                 : 0;
         var rate = Math.Round(node.Runs.Window([from]).RatePerSecond * perRun, 3);
         var failures = node.Runs.Window([to]).Sum.Failures;
@@ -104,7 +104,7 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
         json.WriteEndObject();
     }
 
-    private static float TimesSetOff(FunctionProfile profile, FunctionAddress to)
+    private static float TriggerCount(FunctionProfile profile, FunctionAddress to)
     {
         var target = FunctionStatisticsTable.HashOf(to);
         foreach (var edge in profile.Edges)
@@ -124,12 +124,12 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
     /// Time since which the oldest event has been waiting, in Unix milliseconds. 0 if none is
     /// waiting.
     /// </param>
-    private readonly record struct Waiting(int Events, long OldestMs)
+    private readonly record struct PendingBacklog(int Events, long OldestMs)
     {
-        public static Waiting Of(IEnumerable<LaneCounts> lanes)
+        public static PendingBacklog Of(IEnumerable<LaneCounts> lanes)
         {
             var all = lanes.ToList();
-            return new Waiting(
+            return new PendingBacklog(
                 all.Sum(lane => lane.Ready + lane.Postponed),
                 all.Where(lane => lane.OldestMs > 0)
                     .Select(lane => lane.OldestMs)

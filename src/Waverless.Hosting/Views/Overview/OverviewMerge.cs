@@ -9,18 +9,18 @@ namespace Waverless.Hosting.Views;
 /// <summary>Merges the overviews of all nodes.</summary>
 internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) : IViewMerge
 {
-    public const string Concerns = "attention";
+    public const string Alerts = "attention";
 
     /// <summary>
     /// Maximum number of alerts. Errors come first, and alerts about nodes and apps come before
     /// alerts about functions.
     /// </summary>
-    public const int AttentionMax = 100;
+    public const int AlertsMax = 100;
 
     private readonly NodeList _nodes = new(cluster);
 
     /// <summary>Always true: the overview itself lists the nodes that are down, as alerts.</summary>
-    public bool NamesCountedOut => true;
+    public bool ReportsDownNodes => true;
 
     public void Write(
         IReadOnlyList<(NodeId Node, JsonElement Answer)> answers,
@@ -28,7 +28,7 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
         Utf8JsonWriter json
     )
     {
-        json.WriteString("time", NodeFacts.Utc(time.GetUtcNow()));
+        json.WriteString("time", NodeDetails.Utc(time.GetUtcNow()));
         _nodes.Write(json, answers, isWhole: true);
         WriteMax(json, answers, "apps", "apps");
         WriteMax(json, answers, "functionCount", "functions");
@@ -39,8 +39,8 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
         WriteSum(json, answers, "deadLetters");
         WriteSum(json, answers, "parked");
         WriteSum(json, answers, "backlog");
-        json.WriteStartArray(Concerns);
-        foreach (var concern in Find(answers).Take(AttentionMax))
+        json.WriteStartArray(Alerts);
+        foreach (var concern in Find(answers).Take(AlertsMax))
         {
             concern.Write(json);
         }
@@ -68,7 +68,7 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
     private IEnumerable<Alert> Find(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
     {
         var told = answers
-            .SelectMany(answer => answer.Answer.GetProperty(Concerns).EnumerateArray())
+            .SelectMany(answer => answer.Answer.GetProperty(Alerts).EnumerateArray())
             .Select(Alert.Read)
             .GroupBy(concern => (concern.Code, concern.App, concern.Function, concern.Node))
             .Select(same =>
@@ -79,8 +79,8 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
                         : null,
                 }
             );
-        return Away(answers)
-            .Concat(Versions(answers))
+        return UnavailableAlerts(answers)
+            .Concat(VersionAlerts(answers))
             .Concat(told)
             .OrderByDescending(concern => concern.IsError)
             // Alerts about nodes and apps come first, because they often explain why functions
@@ -88,9 +88,11 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
             .ThenBy(concern => concern.Function is not null);
     }
 
-    private IEnumerable<Alert> Away(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers) =>
+    private IEnumerable<Alert> UnavailableAlerts(
+        IReadOnlyList<(NodeId Node, JsonElement Answer)> answers
+    ) =>
         _nodes
-            .Away(answers.Select(answer => answer.Node))
+            .FindUnavailable(answers.Select(answer => answer.Node))
             .Select(member => new Alert(
                 member.State == MemberState.Out,
                 member.State == MemberState.Out ? "node_out" : "node_silent",
@@ -101,7 +103,7 @@ internal sealed class OverviewMerge(ClusterMember? cluster, TimeProvider time) :
                 Link = "cluster",
             });
 
-    private static IEnumerable<Alert> Versions(
+    private static IEnumerable<Alert> VersionAlerts(
         IReadOnlyList<(NodeId Node, JsonElement Answer)> answers
     )
     {

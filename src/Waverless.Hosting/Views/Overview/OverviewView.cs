@@ -10,7 +10,7 @@ namespace Waverless.Hosting.Views;
 /// </summary>
 internal sealed class OverviewView(
     Node node,
-    NodeFacts facts,
+    NodeDetails facts,
     NodeAlerts concerns,
     TimeProvider time
 ) : INodeView
@@ -23,8 +23,8 @@ internal sealed class OverviewView(
 
     public IViewMerge? Merge => _merge;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct) =>
-        new(ViewAnswer.Of(Write));
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
+        new(ViewResponse.Of(Write));
 
     private void Write(Utf8JsonWriter json)
     {
@@ -38,7 +38,7 @@ internal sealed class OverviewView(
         json.WriteNumber("deadLetters", node.Events.Keeper.Index.Depths().Sum(app => app.Count));
         json.WriteNumber("parked", node.Events.Parked.Count);
         json.WriteNumber("backlog", node.Backlog.All.Sum(app => app.Count));
-        json.WriteStartArray(OverviewMerge.Concerns);
+        json.WriteStartArray(OverviewMerge.Alerts);
         foreach (var concern in concerns.Find())
         {
             concern.Write(json);

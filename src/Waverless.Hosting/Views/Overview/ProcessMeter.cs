@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Views;
 /// </summary>
 internal sealed class ProcessMeter(TimeProvider time)
 {
-    private static readonly TimeSpan SpanMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinSampleInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly CpuShare _cpu = new(time);
@@ -18,9 +18,9 @@ internal sealed class ProcessMeter(TimeProvider time)
     {
         lock (_lock)
         {
-            if (_cpu.Passed >= SpanMin)
+            if (_cpu.Elapsed >= MinSampleInterval)
             {
-                _share = _cpu.Take();
+                _share = _cpu.Sample();
             }
 
             return new ProcessLoad(_share, Environment.WorkingSet);

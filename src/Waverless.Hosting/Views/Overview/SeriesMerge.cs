@@ -20,7 +20,7 @@ internal sealed class SeriesMerge(TimeProvider time) : IViewMerge
     public static (long Start, int Length) Span(long minutes, DateTimeOffset now)
     {
         var length =
-            minutes * 60 <= RunLimits.StepsKeptSeconds
+            minutes * 60 <= RunLimits.StepRetentionSeconds
                 ? RunLimits.StepSeconds
                 : RunLimits.LongStepSeconds;
         var start = now.ToUnixTimeSeconds() - (minutes * 60);
@@ -33,21 +33,21 @@ internal sealed class SeriesMerge(TimeProvider time) : IViewMerge
         Utf8JsonWriter json
     )
     {
-        query.TryNumber("minutes", 1, long.MaxValue, MinutesDefault, out var minutes);
+        query.TryGetNumber("minutes", 1, long.MaxValue, MinutesDefault, out var minutes);
         var now = time.GetUtcNow();
         var (start, length) = Span(minutes, now);
         var told = answers
             .SelectMany(answer => answer.Answer.GetProperty(Points).EnumerateArray())
             .ToLookup(point => point.GetProperty("start").GetInt64());
         json.WriteNumber("stepSeconds", length);
-        json.WriteString("from", NodeFacts.Utc(DateTimeOffset.FromUnixTimeSeconds(start)));
+        json.WriteString("from", NodeDetails.Utc(DateTimeOffset.FromUnixTimeSeconds(start)));
         json.WriteStartArray(Points);
 
         // Omit the current interval. It is incomplete, so a chart would show a false drop.
         for (var at = start; at + length <= now.ToUnixTimeSeconds(); at += length)
         {
             json.WriteStartObject();
-            json.WriteString("time", NodeFacts.Utc(DateTimeOffset.FromUnixTimeSeconds(at)));
+            json.WriteString("time", NodeDetails.Utc(DateTimeOffset.FromUnixTimeSeconds(at)));
             Write(json, [.. told[at]]);
             json.WriteEndObject();
         }

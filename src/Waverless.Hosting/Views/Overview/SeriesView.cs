@@ -12,7 +12,7 @@ namespace Waverless.Hosting.Views;
 /// </summary>
 internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
 {
-    private const int MinutesMax = RunLimits.LongStepsKeptSeconds / 60;
+    private const int MinutesMax = RunLimits.LongStepRetentionSeconds / 60;
 
     private readonly SeriesMerge _merge = new(time);
 
@@ -20,13 +20,21 @@ internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
 
     public IViewMerge? Merge => _merge;
 
-    public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct)
+    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
-        if (!query.TryNumber("minutes", 1, MinutesMax, SeriesMerge.MinutesDefault, out var minutes))
+        if (
+            !query.TryGetNumber(
+                "minutes",
+                1,
+                MinutesMax,
+                SeriesMerge.MinutesDefault,
+                out var minutes
+            )
+        )
         {
             return new(
-                ViewAnswer.Refuse(
-                    ViewAnswer.BadRequest,
+                ViewResponse.Error(
+                    ViewResponse.BadRequest,
                     $"'minutes' is '{query["minutes"]}'; expected 1 to {MinutesMax}."
                 )
             );
@@ -34,9 +42,13 @@ internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
 
         var (start, length) = SeriesMerge.Span(minutes, time.GetUtcNow());
         var isLong = length == RunLimits.LongStepSeconds;
-        var steps = node.Runs.Course(start, isLong, Which(query["app"], query["function"]));
+        var steps = node.Runs.GetTimeSeries(
+            start,
+            isLong,
+            CreateFilter(query["app"], query["function"])
+        );
         return new(
-            ViewAnswer.Of(json =>
+            ViewResponse.Of(json =>
             {
                 json.WriteStartArray(SeriesMerge.Points);
                 foreach (var step in steps)
@@ -49,7 +61,7 @@ internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
         );
     }
 
-    private static Func<FunctionAddress, bool>? Which(string? app, string? function) =>
+    private static Func<FunctionAddress, bool>? CreateFilter(string? app, string? function) =>
         (app, function) switch
         {
             (null, null) => null,

@@ -71,7 +71,7 @@ internal sealed class ChangeRecord
     public void Expire(ReadOnlySpan<byte> key) => Append(Expired, key, 0);
 
     /// <summary>Adds the name of the writer that made the changes.</summary>
-    public void By(ReadOnlySpan<byte> writer) => Append(Writer, writer, 0);
+    public void SetWriter(ReadOnlySpan<byte> writer) => Append(Writer, writer, 0);
 
     private void Append(byte kind, ReadOnlySpan<byte> key, int moreBytes)
     {

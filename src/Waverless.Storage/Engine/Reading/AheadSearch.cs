@@ -12,11 +12,11 @@ internal static class AheadSearch
     /// <summary>
     /// Maximum number of commits that are searched for one with a future timestamp.
     /// </summary>
-    private const int PassedMax = 100_000;
+    private const int ScannedMax = 100_000;
 
-    public static AheadTimes? Find(EngineContext context, Partition partition, long momentMs)
+    public static FutureTimes? Find(EngineContext context, Partition partition, long momentMs)
     {
-        AheadTimes? found = null;
+        FutureTimes? found = null;
         var passed = 0;
         using var log = KeyspaceScan.OpenChangeLog(
             context.Keyspace,
@@ -28,9 +28,9 @@ internal static class AheadSearch
             var timeMs = new ChangeRecordReader(log.Value).StoreTimeMs;
             if (timeMs > momentMs)
             {
-                found = new AheadTimes(timeMs, Math.Max(timeMs, found?.LastMs ?? 0));
+                found = new FutureTimes(timeMs, Math.Max(timeMs, found?.LastMs ?? 0));
             }
-            else if (found is not null || ++passed == PassedMax)
+            else if (found is not null || ++passed == ScannedMax)
             {
                 break;
             }

@@ -26,6 +26,6 @@ public sealed class WrongKeyTests
         // The limit applies per minute, so a slow run logs a few more lines.
         using var read = await node.Client.GetAsync("/_waverless/api/v1/logs?text=Refused");
         var lines = (await read.JsonAsync()).GetProperty("lines").GetArrayLength();
-        Assert.InRange(lines, RefusalLog.PerMinuteMax + 1, 500);
+        Assert.InRange(lines, RejectionLog.PerMinuteMax + 1, 500);
     }
 }

@@ -11,7 +11,7 @@ public sealed class EntryPathTests
     [InlineData("a/b/c/...d")]
     [InlineData("..a")]
     [InlineData(".hidden")]
-    public void Plain_paths_are_good(string path) => Assert.Null(EntryPath.Refuse(path));
+    public void Plain_paths_are_good(string path) => Assert.Null(EntryPath.Validate(path));
 
     [Fact]
     public void A_good_path_stays_below_its_folder()
@@ -23,7 +23,7 @@ public sealed class EntryPathTests
             .Sample(
                 path =>
                 {
-                    if (EntryPath.Refuse(path) is null)
+                    if (EntryPath.Validate(path) is null)
                     {
                         var full = Path.GetFullPath(Path.Combine(root, path));
                         Assert.StartsWith(root, full, StringComparison.Ordinal);
@@ -37,7 +37,7 @@ public sealed class EntryPathTests
     [Fact]
     public void Paths_in_messages_are_short_and_printable()
     {
-        Assert.Equal("a\uFFFDb", EntryPath.Show("a\nb"));
-        Assert.Equal(258, EntryPath.Show(new string('a', 5_000)).Length);
+        Assert.Equal("a\uFFFDb", EntryPath.Format("a\nb"));
+        Assert.Equal(258, EntryPath.Format(new string('a', 5_000)).Length);
     }
 }

@@ -72,7 +72,7 @@ public sealed class SyntaxTests
     [InlineData("10.0.0.1:80")]
     [InlineData("my_host-1")]
     public void A_host_may_have_a_wildcard_in_front_and_a_port(string text) =>
-        Assert.Null(HostSyntax.Refuse(text));
+        Assert.Null(HostSyntax.Validate(text));
 
     [Theory]
     [InlineData("")]
@@ -91,16 +91,17 @@ public sealed class SyntaxTests
     [InlineData("https://a")]
     [InlineData("a/b")]
     [InlineData("user@a")]
-    public void Anything_else_is_not_a_host(string text) => Assert.NotNull(HostSyntax.Refuse(text));
+    public void Anything_else_is_not_a_host(string text) =>
+        Assert.NotNull(HostSyntax.Validate(text));
 
     [Fact]
     public void The_parts_of_a_host_are_bounded()
     {
-        Assert.Null(HostSyntax.Refuse(new string('a', 63)));
-        Assert.NotNull(HostSyntax.Refuse(new string('a', 64)));
+        Assert.Null(HostSyntax.Validate(new string('a', 63)));
+        Assert.NotNull(HostSyntax.Validate(new string('a', 64)));
         var label = new string('a', 62);
-        Assert.Null(HostSyntax.Refuse(string.Join('.', label, label, label, label)));
-        Assert.NotNull(HostSyntax.Refuse(string.Join('.', label, label, label, label, "aa")));
+        Assert.Null(HostSyntax.Validate(string.Join('.', label, label, label, label)));
+        Assert.NotNull(HostSyntax.Validate(string.Join('.', label, label, label, label, "aa")));
     }
 
     [Theory]

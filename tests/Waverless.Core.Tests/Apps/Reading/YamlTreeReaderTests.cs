@@ -13,7 +13,10 @@ public sealed class YamlTreeReaderTests
         Assert.Equal((3, 5), (list.Items[0].Line, list.Items[0].Column));
         var inner = Assert.IsType<YamlMapping>(list.Items[1]);
         var scalar = Assert.IsType<YamlScalar>(inner.Find("y")!.Value);
-        Assert.Equal(("z", false, 4, 8), (scalar.Value, scalar.Plain, scalar.Line, scalar.Column));
+        Assert.Equal(
+            ("z", false, 4, 8),
+            (scalar.Value, scalar.IsPlain, scalar.Line, scalar.Column)
+        );
         Assert.Null(root.Find("c"));
     }
 
@@ -46,7 +49,7 @@ public sealed class YamlTreeReaderTests
         var errors = new ErrorList("f");
         var deeper = new string('[', most + 1) + new string(']', most + 1);
         Assert.Null(YamlTreeReader.Read(deeper, errors));
-        Assert.True(errors.Any);
+        Assert.True(errors.HasErrors);
     }
 
     [Fact]

@@ -71,7 +71,7 @@ public sealed class ClusterLoadTests
                 sim.Nodes.Values,
                 node =>
                     Assert.InRange(
-                        node.Node.Warming.Characters.CharacterOf(Slow, false).RunMs,
+                        node.Node.Warming.Statistics.CharacterOf(Slow, false).RunMs,
                         4_300,
                         5_700
                     )

@@ -52,7 +52,7 @@ public sealed class LoadCodecTests
         var room = new byte[LoadReport.BytesMax];
         var length = LoadCodec.Write(load, room);
 
-        Assert.InRange(length, 1, LoadReport.BytesMax - CharacterLimits.ReportBytesMax);
+        Assert.InRange(length, 1, LoadReport.BytesMax - StatisticsLimits.ReportBytesMax);
         ReadOnlySpan<byte> bytes = room.AsSpan(0, length);
         Assert.True(LoadCodec.TryRead(ref bytes, out var read));
         Assert.Equal(LoadLimits.WarmAppsMax, read.Warm.Count);

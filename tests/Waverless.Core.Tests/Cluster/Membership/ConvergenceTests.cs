@@ -54,7 +54,7 @@ public sealed class ConvergenceTests
         var one = new ProtocolHarness();
         foreach (var claim in claims)
         {
-            one.Arrive(9, ClusterMessages.Gossip, message => message with { News = [claim] });
+            one.Arrive(9, ClusterMessages.Gossip, message => message with { Updates = [claim] });
         }
 
         return string.Join(

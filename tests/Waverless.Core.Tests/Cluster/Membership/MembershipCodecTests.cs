@@ -16,7 +16,7 @@ public sealed class MembershipCodecTests
                 Assert.Equal(message.Sequence, read.Sequence);
                 Assert.Equal(message.Boot, read.Boot);
                 Assert.Equal(message.Subject, read.Subject);
-                Assert.Equal(message.News, read.News);
+                Assert.Equal(message.Updates, read.Updates);
                 Assert.Equal(bytes, MembershipCodec.Encode(read));
             },
             iter: 500
@@ -29,7 +29,7 @@ public sealed class MembershipCodecTests
                 (record, load) =>
                 {
                     var nothing = new MembershipMessage(record);
-                    var both = nothing with { News = [record], Loads = [load] };
+                    var both = nothing with { Updates = [record], Loads = [load] };
                     var more =
                         MembershipCodec.Encode(both).Length
                         - MembershipCodec.Encode(nothing).Length;

@@ -17,7 +17,7 @@ public sealed class MembershipProtocolTests
         one.Arrive(
             2,
             ClusterMessages.ExchangeReply,
-            message => message with { News = [ProtocolHarness.Record(4)] }
+            message => message with { Updates = [ProtocolHarness.Record(4)] }
         );
         Assert.Equal(MemberState.Alive, one.StateOf(2));
         Assert.Equal(MemberState.Alive, one.StateOf(4));
@@ -33,7 +33,7 @@ public sealed class MembershipProtocolTests
         var ack = Assert.Single(sent, item => item.Kind == ClusterMessages.Ack);
         Assert.Equal((9ul, ProtocolHarness.Boot), (ack.Message.Sequence, ack.Message.Boot));
         var view = Assert.Single(sent, item => item.Kind == ClusterMessages.Exchange);
-        Assert.Contains(view.Message.News, record => record.Id == new NodeId(3));
+        Assert.Contains(view.Message.Updates, record => record.Id == new NodeId(3));
     }
 
     [Fact]
@@ -133,8 +133,8 @@ public sealed class MembershipProtocolTests
         _one.Sent();
         _one.Arrive(3, ClusterMessages.Ping, message => message with { Sequence = 1 });
         var ack = Assert.Single(_one.Sent(), item => item.Kind == ClusterMessages.Ack);
-        Assert.Equal(MemberHealth.Suspect, ack.Message.News[0].Health);
-        Assert.Equal(new NodeId(3), ack.Message.News[0].Id);
+        Assert.Equal(MemberHealth.Suspect, ack.Message.Updates[0].Health);
+        Assert.Equal(new NodeId(3), ack.Message.Updates[0].Id);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class MembershipProtocolTests
             message =>
                 message with
                 {
-                    News =
+                    Updates =
                     [
                         ProtocolHarness.Record(4, health: MemberHealth.Out, by: 3),
                         ProtocolHarness.Record(1, health: MemberHealth.Out, by: 3),
@@ -161,7 +161,7 @@ public sealed class MembershipProtocolTests
         Assert.Single(_one.Objections);
         Assert.Equal(MemberState.Out, _one.StateOf(3));
         var told = Assert.Single(_one.Sent(), item => item.To.Id == new NodeId(3));
-        Assert.Equal(MemberHealth.Out, told.Message.News[0].Health);
+        Assert.Equal(MemberHealth.Out, told.Message.Updates[0].Health);
     }
 
     [Fact]
@@ -226,11 +226,11 @@ public sealed class MembershipProtocolTests
     {
         _one.Hear(ProtocolHarness.Record(3));
         _one.Protocol.Leave(_one.Now);
-        Assert.False(_one.Protocol.IsGoodbyeHeard);
+        Assert.False(_one.Protocol.IsLeaveAcknowledged);
         Assert.Contains(_one.Sent(), item => item.Message.From.Health == MemberHealth.Left);
         _one.Arrive(2, ClusterMessages.Ack, message => message);
         _one.Arrive(3, ClusterMessages.Ack, message => message);
-        Assert.True(_one.Protocol.IsGoodbyeHeard);
+        Assert.True(_one.Protocol.IsLeaveAcknowledged);
         _one.Sent();
         _one.Arrive(2, ClusterMessages.Ping, message => message);
         Assert.Empty(_one.Sent());
@@ -256,7 +256,7 @@ public sealed class MembershipProtocolTests
     public void Who_is_gone_is_forgotten_in_the_end_but_for_seeds()
     {
         var one = new ProtocolHarness(
-            new MembershipOptions { RememberGone = TimeSpan.FromMinutes(5) },
+            new MembershipOptions { DepartedRetention = TimeSpan.FromMinutes(5) },
             3
         );
         one.Hear(

@@ -53,8 +53,8 @@ public sealed class ProbeOrderTests
     public void The_urgent_come_first_and_the_gone_never()
     {
         var (table, order) = Table(10);
-        order.Hurry(new NodeId(7));
-        order.Hurry(new NodeId(7));
+        order.Prioritize(new NodeId(7));
+        order.Prioritize(new NodeId(7));
         Assert.Equal(new NodeId(7), order.Next(_ => true)!.Id);
         foreach (var entry in table.All)
         {

@@ -86,7 +86,7 @@ internal sealed class ProtocolHarness : IMembershipOutput
 
     /// <summary>Delivers records from node 2.</summary>
     public void Hear(params MemberRecord[] news) =>
-        Arrive(2, ClusterMessages.Gossip, message => message with { News = news });
+        Arrive(2, ClusterMessages.Gossip, message => message with { Updates = news });
 
     /// <summary>Advances the clock. The given nodes answer all probes.</summary>
     public void Pass(double seconds, params uint[] answering)
@@ -137,13 +137,13 @@ internal sealed class ProtocolHarness : IMembershipOutput
     public void Changed(MemberRecord? before, MemberRecord after, string why) =>
         Changes.Add($"{after.Id}: {before?.State.ToString() ?? "-"} -> {after.State}");
 
-    public void Forgotten(MemberRecord member) => Changes.Add($"{member.Id} forgotten");
+    public void Removed(MemberRecord member) => Changes.Add($"{member.Id} forgotten");
 
     public void Refuted(MemberRecord member, TimeSpan after) => Refutations++;
 
     public void Probed(NodeId node, TimeSpan after, bool isDirect) => Probes.Add(node);
 
-    public void Objected(MemberRecord accusation) => Objections.Add(accusation);
+    public void SelfRefuted(MemberRecord accusation) => Objections.Add(accusation);
 
     public void Replaced(MemberRecord by) => ReplacedBy.Add(by);
 

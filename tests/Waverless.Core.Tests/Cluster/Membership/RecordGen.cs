@@ -69,7 +69,7 @@ internal static class RecordGen
                     Sequence = sequence,
                     Boot = boot,
                     Subject = subject,
-                    News = news,
+                    Updates = news,
                     Loads = loads,
                 }
         );

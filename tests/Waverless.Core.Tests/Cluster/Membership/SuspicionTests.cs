@@ -12,8 +12,8 @@ public sealed class SuspicionTests
         var ends = new List<TimeSpan>();
         for (var node = 1u; node <= 4; node++)
         {
-            Assert.True(suspicion.Share(new NodeId(node)));
-            ends.Add(suspicion.Ends);
+            Assert.True(suspicion.Confirm(new NodeId(node)));
+            ends.Add(suspicion.Deadline);
         }
 
         Assert.Equal(High, ends[0]);
@@ -25,33 +25,33 @@ public sealed class SuspicionTests
     public void Nobody_shares_it_twice_and_more_than_enough_do_not_count()
     {
         var suspicion = new Suspicion(TimeSpan.Zero, Low, High, sharersMax: 1);
-        Assert.True(suspicion.Share(new NodeId(1)));
-        Assert.False(suspicion.Share(new NodeId(1)));
-        Assert.Equal(High, suspicion.Ends);
-        Assert.True(suspicion.Share(new NodeId(2)));
-        Assert.False(suspicion.Share(new NodeId(3)));
-        Assert.Equal(Low, suspicion.Ends);
+        Assert.True(suspicion.Confirm(new NodeId(1)));
+        Assert.False(suspicion.Confirm(new NodeId(1)));
+        Assert.Equal(High, suspicion.Deadline);
+        Assert.True(suspicion.Confirm(new NodeId(2)));
+        Assert.False(suspicion.Confirm(new NodeId(3)));
+        Assert.Equal(Low, suspicion.Deadline);
     }
 
     [Fact]
     public void Where_nobody_else_can_share_it_lasts_longest()
     {
         var suspicion = new Suspicion(TimeSpan.Zero, Low, High, sharersMax: 0);
-        suspicion.Share(new NodeId(1));
-        Assert.Equal(High, suspicion.Ends);
+        suspicion.Confirm(new NodeId(1));
+        Assert.Equal(High, suspicion.Deadline);
     }
 
     [Fact]
     public void Who_misses_many_answers_gives_others_more_time()
     {
         var health = new LocalHealth();
-        Assert.Equal(Low, health.Stretch(Low));
-        health.Worse(100);
+        Assert.Equal(Low, health.Scale(Low));
+        health.Degrade(100);
         Assert.Equal(LocalHealth.ScoreMax, health.Score);
-        Assert.Equal(Low * 9, health.Stretch(Low));
+        Assert.Equal(Low * 9, health.Scale(Low));
         for (var i = 0; i < 20; i++)
         {
-            health.Better();
+            health.Improve();
         }
 
         Assert.Equal(0, health.Score);

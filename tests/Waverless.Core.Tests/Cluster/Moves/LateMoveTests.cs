@@ -37,7 +37,7 @@ public sealed class LateMoveTests
             sim.SetHung(Source, isHung: false);
             await sim.Loop.DelayAsync(30);
 
-            Assert.Equal(0, cluster.Homes.Map.SharesOf(new NodeId(Target)));
+            Assert.Equal(0, cluster.Homes.Map.ShardCountOf(new NodeId(Target)));
             var homes = sim.Nodes[Source].Node.Cluster!.Homes;
             Assert.DoesNotContain(
                 Enumerable.Range(0, homes.Map.Homes.Length),

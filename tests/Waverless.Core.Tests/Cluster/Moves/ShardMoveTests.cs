@@ -15,7 +15,11 @@ public sealed class ShardMoveTests
             await WriteAsync(sim, "v");
             await sim.JoinAsync(4);
             await BalancedAsync(sim, 1, 2, 3, 4);
-            Assert.InRange(sim.Nodes[4].Node.Cluster!.Homes.Map.SharesOf(new NodeId(4)), 40, 90);
+            Assert.InRange(
+                sim.Nodes[4].Node.Cluster!.Homes.Map.ShardCountOf(new NodeId(4)),
+                40,
+                90
+            );
             await ReadAsync(sim, "v");
             await DeletedAsync(sim);
             await WriteAsync(sim, "w");

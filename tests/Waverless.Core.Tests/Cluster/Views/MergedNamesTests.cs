@@ -49,7 +49,7 @@ public sealed class MergedNamesTests
             (json, i) => (new NodeId((uint)i + 1), JsonDocument.Parse(json).RootElement)
         );
         var query = ViewQuery.Empty.With("limit", limit);
-        var merged = ViewAnswer.Of(json =>
+        var merged = ViewResponse.Of(json =>
             new MergedNames("apps", "app").Write([.. told], query, json)
         );
         return System.Text.Encoding.UTF8.GetString(merged.Json.Span);

@@ -81,7 +81,7 @@ public sealed class NodeViewsTests
                 all.GetProperty("silent").EnumerateArray().Select(id => id.GetInt32())
             );
             var one = await AskAsync(sim.Nodes[1], views, Letters, [new("node", "3")]);
-            Assert.Equal(ViewAnswer.NodeSilent, one.Code);
+            Assert.Equal(ViewResponse.NodeUnresponsive, one.Code);
             sim.SetHung(3, false);
         });
     }
@@ -119,7 +119,7 @@ public sealed class NodeViewsTests
         {
             await sim.ConvergedAsync();
             var views = new NodeViews([], sim.Nodes[1].Node.Cluster);
-            Task<ViewAnswer> SumAsync(string? wanted, uint failing) =>
+            Task<ViewResponse> SumAsync(string? wanted, uint failing) =>
                 sim.Nodes[1]
                     .On(async () =>
                         await views.ReadAsync(
@@ -137,17 +137,17 @@ public sealed class NodeViewsTests
             var some = Parse(await SumAsync("all", failing: 3));
             Assert.Equal("""{"sum":3,"silent":[3]}""", some.GetRawText());
             var none = await SumAsync("3", failing: 3);
-            Assert.Equal((ViewAnswer.NodeSilent, "gone"), (none.Code, none.Message));
-            Assert.Equal(ViewAnswer.BadRequest, (await SumAsync("9", failing: 0)).Code);
+            Assert.Equal((ViewResponse.NodeUnresponsive, "gone"), (none.Code, none.Message));
+            Assert.Equal(ViewResponse.BadRequest, (await SumAsync("9", failing: 0)).Code);
             await Assert.ThrowsAsync<StorageException>(() => SumAsync(null, failing: 1));
         });
     }
 
     [Theory]
-    [InlineData(Letters, "node", "9", ViewAnswer.BadRequest)]
-    [InlineData(Letters, "node", "x", ViewAnswer.BadRequest)]
-    [InlineData(Letters, "bad", "yes", ViewAnswer.BadRequest)]
-    [InlineData("others", "node", "1", ViewAnswer.NotFound)]
+    [InlineData(Letters, "node", "9", ViewResponse.BadRequest)]
+    [InlineData(Letters, "node", "x", ViewResponse.BadRequest)]
+    [InlineData(Letters, "bad", "yes", ViewResponse.BadRequest)]
+    [InlineData("others", "node", "1", ViewResponse.NotFound)]
     public void What_cannot_be_told_is_refused_with_a_reason(
         string view,
         string argument,
@@ -178,7 +178,7 @@ public sealed class NodeViewsTests
 
         var other = ViewQuery.Empty.With("node", "2");
         var refused = await views.ReadAsync(Letters, other, CancellationToken.None);
-        Assert.Equal(ViewAnswer.BadRequest, refused.Code);
+        Assert.Equal(ViewResponse.BadRequest, refused.Code);
     }
 
     private static async Task<Dictionary<uint, NodeViews>> ServeAsync(ClusterSim sim)
@@ -201,7 +201,7 @@ public sealed class NodeViewsTests
         KeyValuePair<string, string>[] arguments
     ) => Parse(await AskAsync(node, views, Letters, arguments));
 
-    private static Task<ViewAnswer> AskAsync(
+    private static Task<ViewResponse> AskAsync(
         ClusterSimNode node,
         Dictionary<uint, NodeViews> views,
         string view,
@@ -211,7 +211,7 @@ public sealed class NodeViewsTests
             await views[node.Id].ReadAsync(view, new ViewQuery(arguments), CancellationToken.None)
         );
 
-    private static JsonElement Parse(ViewAnswer answer)
+    private static JsonElement Parse(ViewResponse answer)
     {
         Assert.Null(answer.Message);
         return JsonDocument.Parse(answer.Json).RootElement;
@@ -232,16 +232,16 @@ public sealed class NodeViewsTests
 
         public IViewMerge? Merge { get; } = new MergedList(Letters, "name", isDescending: true);
 
-        public ValueTask<ViewAnswer> ReadAsync(ViewQuery query, CancellationToken ct) =>
+        public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
             new(
                 query["bad"] is null
-                    ? ViewAnswer.Of(json => Write(json, query))
-                    : ViewAnswer.Refuse(ViewAnswer.BadRequest, "'bad' is not understood.")
+                    ? ViewResponse.Of(json => Write(json, query))
+                    : ViewResponse.Error(ViewResponse.BadRequest, "'bad' is not understood.")
             );
 
         private void Write(Utf8JsonWriter json, ViewQuery query)
         {
-            query.TryNumber("limit", 1, 10, 10, out var limit);
+            query.TryGetNumber("limit", 1, 10, 10, out var limit);
             var rest = new[] { "c", "b", "a" }
                 .Select(letter => letter + node)
                 .Where(name =>

@@ -58,10 +58,14 @@ public sealed class RunStatisticsTests
             _time.Advance(TimeSpan.FromSeconds(RunLimits.StepSeconds));
         }
 
-        var steps = _runs.Course(start, inLongSteps: false);
-        Assert.Equal(RunLimits.StepsKeptSeconds / RunLimits.StepSeconds, steps.Count);
+        var steps = _runs.GetTimeSeries(start, inLongSteps: false);
+        Assert.Equal(RunLimits.StepRetentionSeconds / RunLimits.StepSeconds, steps.Count);
         Assert.All(steps, step => Assert.Equal(2, step.Counts.Invocations));
-        var long_ = _runs.Course(start, inLongSteps: true, address => address == function.Address);
+        var long_ = _runs.GetTimeSeries(
+            start,
+            inLongSteps: true,
+            address => address == function.Address
+        );
         Assert.InRange(long_.Count, 288, 289);
         Assert.All(long_, step => Assert.Equal(60, step.Counts.Invocations));
     }
@@ -70,7 +74,7 @@ public sealed class RunStatisticsTests
     public void The_busiest_functions_have_a_course()
     {
         var idle = Enumerable
-            .Range(0, RunLimits.CoursesMax)
+            .Range(0, RunLimits.TimeSeriesMax)
             .Select(i => Function("idle" + i))
             .ToList();
         idle.ForEach(function => Run(function, 1, ms: 1));
@@ -81,10 +85,10 @@ public sealed class RunStatisticsTests
 
         Assert.Equal(
             50,
-            Assert.Single(_runs.Course(0, false, busy.Address.Equals)).Counts.Invocations
+            Assert.Single(_runs.GetTimeSeries(0, false, busy.Address.Equals)).Counts.Invocations
         );
-        var others = _runs.Course(0, false, address => address != busy.Address);
-        Assert.Equal(RunLimits.CoursesMax - 1, others.Count);
+        var others = _runs.GetTimeSeries(0, false, address => address != busy.Address);
+        Assert.Equal(RunLimits.TimeSeriesMax - 1, others.Count);
     }
 
     [Fact]

@@ -223,15 +223,15 @@ public sealed class IdempotentCallTests
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();
-            var kept = $"{IdempotencyLimits.AnswerBytesMax}";
-            var cut = $"{IdempotencyLimits.AnswerBytesMax + 1}";
+            var kept = $"{IdempotencyLimits.ResponseBytesMax}";
+            var cut = $"{IdempotencyLimits.ResponseBytesMax + 1}";
             await CallAsync(node, "app/sized", kept, "kept");
             var keptAgain = await CallAsync(node, "app/sized", kept, "kept");
             var first = await CallAsync(node, "app/sized", cut, "cut");
             var again = await CallAsync(node, "app/sized", cut, "cut");
 
-            Assert.Equal(IdempotencyLimits.AnswerBytesMax, keptAgain.Body.Length);
-            Assert.Equal(IdempotencyLimits.AnswerBytesMax + 1, first.Body.Length);
+            Assert.Equal(IdempotencyLimits.ResponseBytesMax, keptAgain.Body.Length);
+            Assert.Equal(IdempotencyLimits.ResponseBytesMax + 1, first.Body.Length);
             Assert.Equal(InvocationStatus.IdempotencyKeyBusy, again.Status);
             Assert.Contains("has taken effect", again.Error, StringComparison.Ordinal);
             Assert.Equal(2, _runs);

@@ -20,8 +20,8 @@ public sealed class PayloadFingerprintTests
     [InlineData("""["\ud800"]""", """[ "\ud800"]""", false)]
     public void Json_is_compared_by_what_it_says(string one, string other, bool isSame)
     {
-        Assert.Equal(isSame, Of(one).Matches(Of(other).Meaning));
-        Assert.Equal(isSame, Of(other).Matches(Of(one).Meaning));
+        Assert.Equal(isSame, Of(one).Matches(Of(other).Normalized));
+        Assert.Equal(isSame, Of(other).Matches(Of(one).Normalized));
     }
 
     [Fact]
@@ -34,8 +34,8 @@ public sealed class PayloadFingerprintTests
     {
         var most = new string('x', PayloadFingerprint.JsonBytesMax - 5);
 
-        Assert.True(Of($"[ \"{most}\"]").Matches(Of($"[\"{most}\"]").Meaning));
-        Assert.False(Of($"[ \"{most}x\"]").Matches(Of($"[\"{most}x\"]").Meaning));
+        Assert.True(Of($"[ \"{most}\"]").Matches(Of($"[\"{most}\"]").Normalized));
+        Assert.False(Of($"[ \"{most}x\"]").Matches(Of($"[\"{most}x\"]").Normalized));
     }
 
     private static PayloadFingerprint Of(string text) =>

@@ -11,11 +11,11 @@ public sealed class StoredAnswerTests
                 (fingerprint, type, body) =>
                 {
                     var result = InvocationResult.Completed(body, type);
-                    var answer = StoredAnswer.Of(fingerprint, result, bodyBytesMax: 100);
-                    var read = StoredAnswer.Decode(answer.Encode())!;
+                    var answer = StoredResponse.Of(fingerprint, result, bodyBytesMax: 100);
+                    var read = StoredResponse.Decode(answer.Encode())!;
 
                     Assert.Equal(fingerprint, read.Fingerprint.ToArray());
-                    Assert.Equal(body.Length > 100, read.IsCut);
+                    Assert.Equal(body.Length > 100, read.IsBodyOmitted);
                     Assert.Equal(body.Length > 100 ? [] : body, read.Body.ToArray());
                 }
             );
@@ -26,10 +26,10 @@ public sealed class StoredAnswerTests
             .Byte.Array[0, 80]
             .Sample(bytes =>
             {
-                if (StoredAnswer.Decode(bytes) is { } answer)
+                if (StoredResponse.Decode(bytes) is { } answer)
                 {
                     Assert.True(answer.Body.Length <= bytes.Length);
-                    Assert.Equal(StoredAnswer.FingerprintBytes, answer.Fingerprint.Length);
+                    Assert.Equal(StoredResponse.FingerprintBytes, answer.Fingerprint.Length);
                 }
             });
 }

@@ -12,7 +12,7 @@ public sealed class PostTests
         {
             var (one, _) = await _net.JoinAsync(1);
             var (_, other) = await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayHigh = TimeSpan.FromSeconds(1) };
+            _net.Network.Faults = new LinkFaults { MaxDelay = TimeSpan.FromSeconds(1) };
             var running = 0;
             other.Post = async _ =>
             {
@@ -117,7 +117,7 @@ public sealed class PostTests
         {
             var (one, _) = await _net.JoinAsync(1);
             await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayLow = TimeSpan.FromSeconds(1) };
+            _net.Network.Faults = new LinkFaults { MinDelay = TimeSpan.FromSeconds(1) };
             await PostAsync(one, "old");
             _net.Network.Crash(new NodeId(2));
             var (_, next) = await _net.JoinAsync(2);

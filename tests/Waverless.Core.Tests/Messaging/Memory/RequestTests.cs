@@ -26,7 +26,7 @@ public sealed class RequestTests
         {
             var (one, _) = await _net.JoinAsync(1);
             var (_, other) = await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayLow = Second };
+            _net.Network.Faults = new LinkFaults { MinDelay = Second };
             other.Request = (text, _) => Task.FromResult(text);
             var body = Encoding.UTF8.GetBytes("before");
             var asked = one.SendAsync(
@@ -207,7 +207,7 @@ public sealed class RequestTests
         {
             var (one, _) = await _net.JoinAsync(1);
             var (_, other) = await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayHigh = Second };
+            _net.Network.Faults = new LinkFaults { MaxDelay = Second };
             var seen = new List<string>();
             other.Request = (text, _) =>
             {

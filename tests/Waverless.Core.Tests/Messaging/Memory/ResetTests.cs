@@ -19,7 +19,7 @@ public sealed class ResetTests
         {
             var (one, _) = await _net.JoinAsync(1);
             var (_, other) = await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayLow = OnTheWay };
+            _net.Network.Faults = new LinkFaults { MinDelay = OnTheWay };
             var handled = 0;
             other.Request = async (text, _) =>
             {
@@ -69,7 +69,7 @@ public sealed class ResetTests
             var (one, _) = await _net.JoinAsync(1);
             await _net.JoinAsync(2);
             await _net.JoinAsync(3);
-            _net.Network.Faults = new LinkFaults { DelayLow = OnTheWay };
+            _net.Network.Faults = new LinkFaults { MinDelay = OnTheWay };
             var asked = TestNetwork.AskAsync(one, 3, "hello");
             Reset();
             Assert.Equal("hello", await asked);
@@ -81,7 +81,7 @@ public sealed class ResetTests
         {
             var (one, _) = await _net.JoinAsync(1, new MemoryTransportOptions { PostsMax = 2 });
             var (_, other) = await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayLow = OnTheWay };
+            _net.Network.Faults = new LinkFaults { MinDelay = OnTheWay };
             for (var i = 0; i < 4; i++)
             {
                 // The first two messages fill the queue. The others are queued when those are lost.
@@ -108,7 +108,7 @@ public sealed class ResetTests
         {
             var (one, _) = await _net.JoinAsync(1);
             var (_, other) = await _net.JoinAsync(2);
-            _net.Network.Faults = new LinkFaults { DelayLow = OnTheWay };
+            _net.Network.Faults = new LinkFaults { MinDelay = OnTheWay };
             var ends = new List<TransportErrorCode>();
             other.Stream = async (stream, _) => ends.Add(await EndAsync(stream));
             var stream = await one.ConnectAsync(TestNetwork.Address(2), 9, default);

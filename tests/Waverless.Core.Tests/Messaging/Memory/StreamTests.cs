@@ -23,7 +23,7 @@ public sealed class StreamTests
             _net.Network.Faults = new LinkFaults
             {
                 Drop = drop,
-                DelayLow = TimeSpan.FromMilliseconds(1),
+                MinDelay = TimeSpan.FromMilliseconds(1),
             };
             var sent = new byte[500_000];
             _net.Loop.Random.NextBytes(sent);

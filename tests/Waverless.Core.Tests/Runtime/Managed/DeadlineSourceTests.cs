@@ -170,14 +170,14 @@ public sealed class DeadlineSourceTests
     {
         using var pool = new DeadlineSourcePool(time, log);
         var rented = Enumerable
-            .Range(0, DeadlineSourcePool.KeptMax + 1)
+            .Range(0, DeadlineSourcePool.PooledMax + 1)
             .Select(_ => pool.Rent(In(1), default))
             .ToList();
         rented.ForEach(pool.Return);
 
         var again = rented.Select(_ => pool.Rent(In(1), default)).ToList();
 
-        Assert.Equal(DeadlineSourcePool.KeptMax, again.Intersect(rented).Count());
+        Assert.Equal(DeadlineSourcePool.PooledMax, again.Intersect(rented).Count());
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class DeadlineTests
 
         bench.Time.Advance(timeout);
         var result = await pending;
-        bench.Time.Advance(OverdueRuns.UnwindingMax);
+        bench.Time.Advance(OverdueRuns.GracePeriod);
         await bench.Log.WaitForAsync(1401);
         release.SetResult();
 
@@ -232,7 +232,7 @@ public sealed class DeadlineTests
         bench.Time.Advance(timeout);
         await pending;
 
-        bench.Time.Advance(OverdueRuns.UnwindingMax);
+        bench.Time.Advance(OverdueRuns.GracePeriod);
         await bench.Log.WaitForAsync(1401);
         release.SetException(new InvalidOperationException("too late"));
         await bench.App.DrainAsync(default);

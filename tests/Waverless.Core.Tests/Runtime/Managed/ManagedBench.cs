@@ -77,7 +77,7 @@ internal sealed class ManagedBench : IAsyncDisposable
                 Payload = payload,
                 Home = new PartitionId("t", 0),
                 Deadline = Deadline.After(Time, timeout ?? function.Limits.Timeout),
-                Began = Time.GetTimestamp(),
+                StartTimestamp = Time.GetTimestamp(),
                 Event = cause,
                 EventId = cause is null ? default : new EventId(new PartitionId("t", 0), 9, 1),
                 Attempt = cause is null ? 1 : 3,

@@ -109,7 +109,7 @@ public sealed class OverdueTests
         var reported = bench.Log.WaitForAsync(1405);
         while (!reported.IsCompleted)
         {
-            bench.Time.Advance(OverdueRuns.UnwindingMax);
+            bench.Time.Advance(OverdueRuns.GracePeriod);
             await Task.Delay(1);
         }
 

@@ -121,7 +121,7 @@ public sealed class ParallelWorkTests
             async (FunctionContext c) =>
             {
                 var calls = Enumerable
-                    .Range(0, CallGate.BesideMax)
+                    .Range(0, CallGate.ConcurrentMax)
                     .Select(_ => c.CallAsync("shop/price").AsTask())
                     .ToList();
                 var refused = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
@@ -129,7 +129,7 @@ public sealed class ParallelWorkTests
                 );
                 answer.SetResult(InvocationResult.Completed());
                 Assert.Contains(
-                    $"at most {CallGate.BesideMax}",
+                    $"at most {CallGate.ConcurrentMax}",
                     refused.Message,
                     StringComparison.Ordinal
                 );

@@ -17,15 +17,15 @@ public sealed class FunctionStatisticsCodecTests
             new FunctionStatisticsTable(_time)
         );
         Run(here, "a/f", times: 7);
-        here.StartedCold("a", 80_000);
+        here.RecordColdStart("a", 80_000);
         here.Fold();
 
-        Assert.True(there.Hear(Told(here)));
+        Assert.True(there.TryMergeReport(Told(here)));
         there.Fold();
 
         var function = FunctionAddress.Parse("a/f");
         Assert.Equal(here.CharacterOf(function, true), there.CharacterOf(function, true));
-        Assert.Equal(7, there.Of(function)!.Now.Runs);
+        Assert.Equal(7, there.Of(function)!.Current.Runs);
     }
 
     [Fact]
@@ -38,11 +38,11 @@ public sealed class FunctionStatisticsCodecTests
         Run(here, "a/f", times: 5);
         for (var i = 0; i < 5; i++)
         {
-            here.Of(FunctionAddress.Parse("a/f"))!.SetOff(77, 78, 900);
+            here.Of(FunctionAddress.Parse("a/f"))!.RecordTrigger(77, 78, 900);
         }
 
         here.Fold();
-        Assert.True(there.Hear(Told(here)));
+        Assert.True(there.TryMergeReport(Told(here)));
         there.Fold();
 
         Assert.Equal([78ul], there.Of(FunctionAddress.Parse("a/f"))!.NextApps);
@@ -70,7 +70,7 @@ public sealed class FunctionStatisticsCodecTests
         );
         Run(here, "a/f", times: 5);
         here.Fold();
-        there.Hear(Told(here));
+        there.TryMergeReport(Told(here));
         there.Fold();
 
         Assert.Empty(Told(there));
@@ -92,15 +92,15 @@ public sealed class FunctionStatisticsCodecTests
         var reports = 0;
         while (Told(here) is { Length: > 0 } told)
         {
-            Assert.InRange(told.Length, 1, CharacterLimits.ReportBytesMax);
-            Assert.True(there.Hear(told));
+            Assert.InRange(told.Length, 1, StatisticsLimits.ReportBytesMax);
+            Assert.True(there.TryMergeReport(told));
             reports++;
         }
 
         there.Fold();
         Assert.InRange(reports, 2, 50);
         Assert.Equal(100, there.Count);
-        Assert.All(there.Profiles, profile => Assert.Equal(3, profile.Now.Runs));
+        Assert.All(there.Profiles, profile => Assert.Equal(3, profile.Current.Runs));
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class FunctionStatisticsCodecTests
         {
             for (var i = 0; i < 20_000; i++)
             {
-                profile.SetOff(1, 2, (long)LogBuckets.Middle(bucket));
+                profile.RecordTrigger(1, 2, (long)LogBuckets.Middle(bucket));
             }
         }
 
@@ -139,10 +139,10 @@ public sealed class FunctionStatisticsCodecTests
         }
 
         here.Fold();
-        var room = new byte[CharacterLimits.ReportBytesMin];
-        while (here.Tell(room) is > 0 and var told)
+        var room = new byte[StatisticsLimits.ReportBytesMin];
+        while (here.WriteReport(room) is > 0 and var told)
         {
-            Assert.True(there.Hear(room.AsSpan(0, told)));
+            Assert.True(there.TryMergeReport(room.AsSpan(0, told)));
         }
 
         Assert.Equal(20, there.Count);
@@ -155,10 +155,10 @@ public sealed class FunctionStatisticsCodecTests
             .Sample(bytes =>
             {
                 var table = new FunctionStatisticsTable(_time);
-                var isTaken = table.Hear(bytes);
+                var isTaken = table.TryMergeReport(bytes);
                 table.Fold();
                 Assert.True(isTaken || table.Count == 0);
-                Assert.All(table.Profiles, profile => Assert.True(profile.Now.Runs >= 0));
+                Assert.All(table.Profiles, profile => Assert.True(profile.Current.Runs >= 0));
             });
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class FunctionStatisticsCodecTests
         for (var length = 1; length < told.Length; length++)
         {
             var there = new FunctionStatisticsTable(_time);
-            if (!there.Hear(told.AsSpan(0, length)))
+            if (!there.TryMergeReport(told.AsSpan(0, length)))
             {
                 Assert.Equal(0, there.Count);
             }
@@ -189,7 +189,7 @@ public sealed class FunctionStatisticsCodecTests
 
     private static byte[] Told(FunctionStatisticsTable table)
     {
-        var room = new byte[CharacterLimits.ReportBytesMax];
-        return room[..table.Tell(room)];
+        var room = new byte[StatisticsLimits.ReportBytesMax];
+        return room[..table.WriteReport(room)];
     }
 }

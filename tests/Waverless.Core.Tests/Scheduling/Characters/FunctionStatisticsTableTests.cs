@@ -44,7 +44,7 @@ public sealed class FunctionStatisticsTableTests
     public void The_present_outweighs_the_past()
     {
         var table = Recorded(runs: 1_000);
-        _time.Advance(TimeSpan.FromSeconds(8 * CharacterLimits.HalfLifeSeconds));
+        _time.Advance(TimeSpan.FromSeconds(8 * StatisticsLimits.HalfLifeSeconds));
         table.Fold();
         for (var i = 0; i < 100; i++)
         {
@@ -60,7 +60,7 @@ public sealed class FunctionStatisticsTableTests
     public void A_function_that_runs_rarely_is_not_forgotten_by_fading()
     {
         var table = Recorded(runs: 3);
-        _time.Advance(TimeSpan.FromSeconds(CharacterLimits.ForgetSeconds - 1));
+        _time.Advance(TimeSpan.FromSeconds(StatisticsLimits.RetentionSeconds - 1));
         table.Fold();
 
         Assert.InRange(table.CharacterOf(Count, false).RunMs, 4.4f, 5.6f);
@@ -71,25 +71,25 @@ public sealed class FunctionStatisticsTableTests
     {
         var table = Recorded(runs: 3);
         var before = table.Of(Count)!;
-        _time.Advance(TimeSpan.FromSeconds(CharacterLimits.ForgetSeconds + 1));
+        _time.Advance(TimeSpan.FromSeconds(StatisticsLimits.RetentionSeconds + 1));
         table.Fold();
 
-        Assert.True(before.IsForgotten);
+        Assert.True(before.IsRemoved);
         Assert.Equal(0, table.Count);
-        Assert.False(table.Of(Count)!.IsForgotten);
+        Assert.False(table.Of(Count)!.IsRemoved);
     }
 
     [Fact]
     public void Beyond_the_bound_functions_are_unknown_and_nothing_breaks()
     {
         var table = new FunctionStatisticsTable(_time);
-        for (var i = 0; i < CharacterLimits.FunctionsMax; i++)
+        for (var i = 0; i < StatisticsLimits.FunctionsMax; i++)
         {
             Assert.NotNull(table.Of(new FunctionAddress("app", "f" + i)));
         }
 
         Assert.Null(table.Of(Count));
-        Assert.Equal(CharacterLimits.FunctionsMax, table.Count);
+        Assert.Equal(StatisticsLimits.FunctionsMax, table.Count);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class FunctionStatisticsTableTests
         var profile = new FunctionProfile(1, 2);
         for (var i = 1ul; i <= FunctionProfile.EdgesMax + 5; i++)
         {
-            profile.SetOff(i, i, 10);
+            profile.RecordTrigger(i, i, 10);
         }
 
         Assert.Equal(FunctionProfile.EdgesMax, profile.Edges.Length);
@@ -112,11 +112,11 @@ public sealed class FunctionStatisticsTableTests
         for (var i = 0; i < 10; i++)
         {
             profile.Record(Measure.Run, 100);
-            profile.SetOff(11, targetApp: 1, afterMicros: 50);
-            profile.SetOff(12, targetApp: profile.App, afterMicros: 50);
+            profile.RecordTrigger(11, targetApp: 1, afterMicros: 50);
+            profile.RecordTrigger(12, targetApp: profile.App, afterMicros: 50);
         }
 
-        profile.SetOff(13, targetApp: 3, afterMicros: 50);
+        profile.RecordTrigger(13, targetApp: 3, afterMicros: 50);
         table.Fold();
 
         // Excludes the function's own app, which is already loaded, and an app that only 10 % of
@@ -128,7 +128,7 @@ public sealed class FunctionStatisticsTableTests
     public void Times_are_recorded_as_on_the_average_node()
     {
         var table = new FunctionStatisticsTable(_time) { Speed = 2 };
-        table.StartedCold("words", 40_000);
+        table.RecordColdStart("words", 40_000);
         table.Fold();
 
         Assert.InRange(table.CharacterOf(Count, false).ColdStartMs, 70, 90);
@@ -150,7 +150,7 @@ public sealed class FunctionStatisticsTableTests
                             for (var i = 0; i < Runs; i++)
                             {
                                 profile.Record(Measure.Run, 100);
-                                profile.SetOff((ulong)(i % 8) + 1, 1, 5);
+                                profile.RecordTrigger((ulong)(i % 8) + 1, 1, 5);
                             }
                         },
                         TestContext.Current.CancellationToken
@@ -159,7 +159,7 @@ public sealed class FunctionStatisticsTableTests
         );
         table.Fold();
 
-        Assert.InRange(profile.Now.Runs, Runs / 2, 4 * Runs);
+        Assert.InRange(profile.Current.Runs, Runs / 2, 4 * Runs);
         Assert.Equal(8, profile.Edges.Length);
     }
 
@@ -168,12 +168,12 @@ public sealed class FunctionStatisticsTableTests
     {
         var profile = new FunctionStatisticsTable(_time).Of(Count)!;
         profile.Record(Measure.Run, 1);
-        profile.SetOff(1, 2, 3);
+        profile.RecordTrigger(1, 2, 3);
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 1_000; i++)
         {
             profile.Record(Measure.Run, i);
-            profile.SetOff(1, 2, i);
+            profile.RecordTrigger(1, 2, i);
         }
 
         Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
@@ -191,7 +191,7 @@ public sealed class FunctionStatisticsTableTests
             profile.Record(Measure.Written, 2_000);
         }
 
-        table.StartedCold("words", 80_000);
+        table.RecordColdStart("words", 80_000);
         table.Fold();
         return table;
     }

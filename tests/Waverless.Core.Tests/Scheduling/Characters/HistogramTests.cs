@@ -53,7 +53,7 @@ public sealed class HistogramTests
         var histogram = Of([100, 200, 300]);
         var mean = histogram.Mean;
 
-        histogram.Fade(0.5f);
+        histogram.Decay(0.5f);
 
         Assert.Equal(1.5f, histogram.Total);
         Assert.Equal(mean, histogram.Mean, 0.01f);
@@ -65,7 +65,7 @@ public sealed class HistogramTests
         var histogram = Of([100]);
         for (var i = 0; i < 20; i++)
         {
-            histogram.Fade(0.5f);
+            histogram.Decay(0.5f);
         }
 
         Assert.Equal(0, histogram.Total);
@@ -75,7 +75,7 @@ public sealed class HistogramTests
     public void New_values_outweigh_old_ones()
     {
         var histogram = Of([.. Enumerable.Repeat(1_000, 100)]);
-        histogram.Fade(0.1f);
+        histogram.Decay(0.1f);
         for (var i = 0; i < 100; i++)
         {
             histogram.Add(LogBuckets.Of(10_000), 1);

@@ -58,15 +58,15 @@ public sealed class WarmKeeperTests
         _sim.Run(async () =>
         {
             var node = await BootAsync();
-            var pulse = node.Node.Warming.Pulse;
-            Assert.True(pulse.IsAsleep);
+            var pulse = node.Node.Warming.Monitor;
+            Assert.True(pulse.IsPaused);
             await node.CallAsync("rare/run");
-            Assert.False(pulse.IsAsleep);
+            Assert.False(pulse.IsPaused);
             await _sim.DelayAsync((WarmLimits.IdleSeconds + 2) * 1000);
-            Assert.True(pulse.IsAsleep);
+            Assert.True(pulse.IsPaused);
             Assert.Equal([("rare", 0)], _warmed);
             await node.CallAsync("rare/run");
-            Assert.False(pulse.IsAsleep);
+            Assert.False(pulse.IsPaused);
         });
     }
 
@@ -93,7 +93,7 @@ public sealed class WarmKeeperTests
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();
-            node.Node.Warming.Keeper.Expect(node.Node.Catalog.Current.Apps["broken"]);
+            node.Node.Warming.Keeper.Prewarm(node.Node.Catalog.Current.Apps["broken"]);
             await _sim.DelayAsync(1_000);
             Assert.Equal(0, node.Node.Warming.Keeper.Instances);
             Assert.Equal(InvocationStatus.Completed, (await node.CallAsync("broken/run")).Status);
@@ -163,7 +163,7 @@ public sealed class WarmKeeperTests
     public void An_app_with_an_idle_time_of_its_own_is_kept_for_that()
     {
         App("slow");
-        _sim.Runtime.Traits = _sim.Runtime.Traits with { IdleMax = TimeSpan.FromMinutes(5) };
+        _sim.Runtime.Traits = _sim.Runtime.Traits with { IdleTimeout = TimeSpan.FromMinutes(5) };
         _sim.Run(async () =>
         {
             var node = await BootAsync();

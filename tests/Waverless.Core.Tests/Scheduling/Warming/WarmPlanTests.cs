@@ -18,7 +18,7 @@ public sealed class WarmPlanTests
     public void What_all_want_is_cut_to_what_the_node_keeps_the_busiest_first()
     {
         int[] wanted = [64, 64, 64, 64, 64, 1];
-        WarmPlan.Cut(wanted);
+        WarmPlan.TrimToLimit(wanted);
 
         Assert.Equal(WarmLimits.NodeInstancesMax, wanted.Sum());
         Assert.Equal([64, 64, 64, 62, 1, 1], wanted);
@@ -28,7 +28,7 @@ public sealed class WarmPlanTests
     public void With_more_apps_than_instances_the_least_busy_get_none()
     {
         var wanted = Enumerable.Repeat(2, WarmLimits.NodeInstancesMax + 10).ToArray();
-        WarmPlan.Cut(wanted);
+        WarmPlan.TrimToLimit(wanted);
 
         Assert.Equal(WarmLimits.NodeInstancesMax, wanted.Sum());
         Assert.Equal(10, wanted.Count(instances => instances == 0));

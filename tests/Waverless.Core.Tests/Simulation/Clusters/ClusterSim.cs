@@ -29,13 +29,13 @@ internal sealed class ClusterSim : IFaultTarget
         Database = createDatabase?.Invoke(Loop);
         Network = new MemoryNetwork(Loop.Clock, Loop.Story, new Random(seed))
         {
-            DeadAfter = TimeSpan.FromSeconds(2),
+            SilenceTimeout = TimeSpan.FromSeconds(2),
 
             // The delays of a local network, so that messages can overtake each other.
             Faults = new LinkFaults
             {
-                DelayLow = TimeSpan.FromMilliseconds(0.1),
-                DelayHigh = TimeSpan.FromMilliseconds(1),
+                MinDelay = TimeSpan.FromMilliseconds(0.1),
+                MaxDelay = TimeSpan.FromMilliseconds(1),
             },
         };
         for (var id = 1u; id <= nodes; id++)

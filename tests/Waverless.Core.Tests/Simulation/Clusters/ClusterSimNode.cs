@@ -65,9 +65,9 @@ internal sealed class ClusterSimNode
                     MovesPartitions = sim.Moves,
                     Database = database,
                     Data = new(KeepsData: true, AcceptsLoss: sim.AcceptsLoss.Contains(id)),
-                    MovePassed = step => sim.Passed(this, step),
+                    OnMoveStep = step => sim.Passed(this, step),
                     CreateDepot = sim.Depots ? _ => new SimDepot(sim, this) : null,
-                    AnswerView = (request, ct) => Views!.AnswerAsync(request, ct),
+                    ViewHandler = (request, ct) => Views!.HandleAsync(request, ct),
                 },
             }
         );

@@ -80,7 +80,8 @@ public sealed class DiskStormTests
         var node = await sim.BootAsync(id);
         var moves = node.Node.Cluster!.Moves!;
         Assert.True(
-            moves.Follower.Loss is not null || node.Node.Cluster!.Homes.Map.SharesOf(new(id)) == 0,
+            moves.Follower.Loss is not null
+                || node.Node.Cluster!.Homes.Map.ShardCountOf(new(id)) == 0,
             $"node {id} serves data although its disk is {(isEmpty ? "empty" : "an old copy")}"
         );
         sim.Crash(id);

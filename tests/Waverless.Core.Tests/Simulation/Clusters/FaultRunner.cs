@@ -146,7 +146,7 @@ internal sealed class FaultRunner(IFaultTarget cluster, FaultPlan plan)
                 .DefaultIfEmpty()
                 .Max(),
             Duplicate = storm.Select(fault => fault.Size).DefaultIfEmpty().Max(),
-            DelayHigh = TimeSpan.FromMilliseconds(storm.Length > 0 ? 40 : 0.8),
+            MaxDelay = TimeSpan.FromMilliseconds(storm.Length > 0 ? 40 : 0.8),
         };
     }
 

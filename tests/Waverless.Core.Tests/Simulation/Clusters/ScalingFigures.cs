@@ -13,17 +13,17 @@ namespace Waverless.Simulation.Clusters;
 public sealed class ScalingFigures(ITestOutputHelper output)
 {
     private const int LoadBytes = 60;
-    private const double SecondsPerPulse = LoadLimits.PulseMs / 1000.0;
+    private const double SecondsPerPulse = LoadLimits.SampleIntervalMs / 1000.0;
 
     /// <summary>Measures heartbeats with the load reports of idle and of busy nodes.</summary>
     [Theory(Explicit = true)]
     [InlineData(10, LoadBytes, 30)]
     [InlineData(100, LoadBytes, 30)]
-    [InlineData(10, LoadBytes + CharacterLimits.ReportBytesMax, 30)]
-    [InlineData(100, LoadBytes + CharacterLimits.ReportBytesMin, 30)]
-    [InlineData(100, LoadBytes + CharacterLimits.ReportBytesMax, 30)]
+    [InlineData(10, LoadBytes + StatisticsLimits.ReportBytesMax, 30)]
+    [InlineData(100, LoadBytes + StatisticsLimits.ReportBytesMin, 30)]
+    [InlineData(100, LoadBytes + StatisticsLimits.ReportBytesMax, 30)]
     [InlineData(1_000, LoadBytes, 20)]
-    [InlineData(1_000, LoadBytes + CharacterLimits.ReportBytesMin, 20)]
+    [InlineData(1_000, LoadBytes + StatisticsLimits.ReportBytesMin, 20)]
     public void Heartbeats(int nodes, int reportBytes, double seconds)
     {
         var cluster = new SimCluster(1, nodes);
@@ -31,7 +31,7 @@ public sealed class ScalingFigures(ITestOutputHelper output)
         {
             await cluster.StartAllAsync();
             await cluster.Loop.DelayAsync(15);
-            var period = SecondsPerPulse * Math.Ceiling(nodes / (double)LoadLimits.NodesPerPulse);
+            var period = SecondsPerPulse * Math.Ceiling(nodes / (double)LoadLimits.NodesPerSample);
             await ReportAsync(cluster, reportBytes, period, seconds / 2);
             var (messages, bytes) = (cluster.Messages, cluster.Bytes);
             await ReportAsync(cluster, reportBytes, period, seconds / 2);

@@ -35,8 +35,8 @@ internal sealed class SimCluster : IFaultTarget
     public static LinkFaults Lan { get; } =
         new()
         {
-            DelayLow = TimeSpan.FromMilliseconds(0.1),
-            DelayHigh = TimeSpan.FromMilliseconds(0.8),
+            MinDelay = TimeSpan.FromMilliseconds(0.1),
+            MaxDelay = TimeSpan.FromMilliseconds(0.8),
             StallChance = 0.01,
             Stall = TimeSpan.FromMilliseconds(20),
         };

@@ -53,11 +53,11 @@ internal sealed class SimDepot(ClusterSim sim, ClusterSimNode node) : IPackageDe
         if (sim.TriesVersions)
         {
             var version = node.Runtime.Version(sim.Deployable[package.ContentHash]);
-            await node.Node.Deployer.TryAsync(version, mustStart, ct);
+            await node.Node.Deployer.ValidateAsync(version, mustStart, ct);
         }
     }
 
-    public void Forget(string app) { }
+    public void DiscardPrepared(string app) { }
 
     private AppRejectedException Refuse(AppPackage package, AppRejectionCode code, string why) =>
         new(package.Manifest.Name, code, [$"Node {node.Id} {why}."]);

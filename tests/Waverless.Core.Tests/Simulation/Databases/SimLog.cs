@@ -62,12 +62,12 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
         });
         foreach (var (key, value) in records)
         {
-            reader.Record(key, value);
+            reader.AddRecord(key, value);
         }
 
         foreach (var (_, entry) in entries)
         {
-            reader.Entry(entry);
+            reader.AddEntry(entry);
         }
 
         return claimed;

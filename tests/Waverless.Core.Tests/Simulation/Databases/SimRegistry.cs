@@ -44,7 +44,7 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
             if (lost is not null)
             {
                 var node = database.Tables.Nodes[lost.Id.Value];
-                if ((node.Life, node.Beat) != (lost.Life, lost.Beat))
+                if ((node.Life, node.Beat) != (lost.Generation, lost.Heartbeat))
                 {
                     return false;
                 }

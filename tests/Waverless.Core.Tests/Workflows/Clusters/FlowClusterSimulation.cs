@@ -48,7 +48,7 @@ internal sealed class FlowClusterSimulation
         Outside = new FlowOutside(_sim);
 
         // Most histories are too short to stay in memory. With faults, most seeds therefore keep all.
-        var cachedFrom = hasFaults && seed % 4 != 0 ? 1 : WorkflowCache.CachedFrom;
+        var cachedFrom = hasFaults && seed % 4 != 0 ? 1 : WorkflowCache.HistoryItemsMin;
         _sim.Functions = node =>
             new RandomFlows(seed, Outside, node, counters, cachedFrom).Functions;
     }
@@ -215,7 +215,7 @@ internal sealed class FlowClusterSimulation
                 RandomFlows.Apps.Keys.All(app => node.Node.Backlog.Of(app) == 0)
                 && node.Node.Events.Inboxes.SelectMany(inbox => inbox.Lanes)
                     .All(lane =>
-                        lane.IsQuiet && lane.Counts() is { Ready: 0, Postponed: 0, Delayed: 0 }
+                        lane.IsIdle && lane.Counts() is { Ready: 0, Postponed: 0, Delayed: 0 }
                     )
             );
             quiet = isEmpty ? quiet + 1 : 0;

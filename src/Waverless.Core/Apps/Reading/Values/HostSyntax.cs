@@ -14,7 +14,7 @@ internal static class HostSyntax
     /// <summary>
     /// Returns null if a host is valid, otherwise a description of the expected format.
     /// </summary>
-    public static string? Refuse(string text)
+    public static string? Validate(string text)
     {
         var colon = text.IndexOf(':', StringComparison.Ordinal);
         var name = colon < 0 ? text : text[..colon];

@@ -19,7 +19,7 @@ internal sealed class Scalars(ErrorList errors)
             return scalar.Value;
         }
 
-        Refuse(entry, expected);
+        Reject(entry, expected);
         return null;
     }
 
@@ -41,7 +41,7 @@ internal sealed class Scalars(ErrorList errors)
             return number;
         }
 
-        Refuse(entry!, expected);
+        Reject(entry!, expected);
         return null;
     }
 
@@ -56,7 +56,7 @@ internal sealed class Scalars(ErrorList errors)
         if (size is null || size < min || size > max)
         {
             var (least, most) = (SizeSyntax.Format(min), SizeSyntax.Format(max));
-            Refuse(entry!, $"{SizeSyntax.Expected}, from {least} to {most}");
+            Reject(entry!, $"{SizeSyntax.Expected}, from {least} to {most}");
             return null;
         }
 
@@ -74,7 +74,7 @@ internal sealed class Scalars(ErrorList errors)
         if (duration is null || duration < min || duration > max)
         {
             var (least, most) = (DurationSyntax.Format(min), DurationSyntax.Format(max));
-            Refuse(entry!, $"{DurationSyntax.Expected}, from {least} to {most}");
+            Reject(entry!, $"{DurationSyntax.Expected}, from {least} to {most}");
             return null;
         }
 
@@ -98,7 +98,7 @@ internal sealed class Scalars(ErrorList errors)
             return index;
         }
 
-        Refuse(entry!, expected);
+        Reject(entry!, expected);
         return null;
     }
 
@@ -117,10 +117,10 @@ internal sealed class Scalars(ErrorList errors)
             return true;
         }
 
-        Refuse(entry, $"no value after '{entry.Name}:'");
+        Reject(entry, $"no value after '{entry.Name}:'");
         return false;
     }
 
-    private void Refuse(YamlEntry entry, string expected) =>
+    private void Reject(YamlEntry entry, string expected) =>
         errors.Add(entry.Value, $"'{entry.Name}' is {entry.Value.Kind}", expected);
 }

@@ -9,7 +9,7 @@ internal static class TimerSyntax
     /// <summary>
     /// Minimum number of words for an invalid schedule to be reported as an invalid cron expression.
     /// </summary>
-    private const int FieldsMeantMin = 4;
+    private const int CronFieldsMin = 4;
 
     /// <summary>Parses a timer. Returns null if the text is not valid.</summary>
     public static FunctionTimer? Parse(string text, string zone = CronSyntax.Utc)
@@ -28,8 +28,8 @@ internal static class TimerSyntax
     /// Returns the error in a cron expression. Null if the expression is valid or the text does not
     /// look like cron.
     /// </summary>
-    public static string? Explain(string text) =>
-        text.AsSpan().Count(' ') >= FieldsMeantMin - 1
+    public static string? FindCronError(string text) =>
+        text.AsSpan().Count(' ') >= CronFieldsMin - 1
         && !CronSyntax.TryParse(text, out _, out var reason)
             ? reason
             : null;

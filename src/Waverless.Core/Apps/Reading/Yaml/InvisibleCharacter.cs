@@ -14,7 +14,7 @@ internal static class InvisibleCharacter
     {
         for (var at = 0; at < text.Length; at++)
         {
-            if (IsOne(text[at]))
+            if (IsInvisible(text[at]))
             {
                 return at;
             }
@@ -33,7 +33,7 @@ internal static class InvisibleCharacter
             _ => $"the invisible character U+{(int)character:X4}",
         };
 
-    private static bool IsOne(char character) =>
+    private static bool IsInvisible(char character) =>
         character > '\u007F'
         && CharUnicodeInfo.GetUnicodeCategory(character)
             is UnicodeCategory.SpaceSeparator

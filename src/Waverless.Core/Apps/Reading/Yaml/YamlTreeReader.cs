@@ -71,14 +71,14 @@ internal sealed class YamlTreeReader
         {
             // The parser can throw various exceptions for malformed text. All of them are reported
             // as an error in the manifest.
-            var at = reader.SafeMark();
+            var at = reader.CurrentPosition();
             errors.Add(at.Line, at.Column, "The file is not valid YAML: " + fault.Message);
         }
 
         return null;
     }
 
-    private (int Line, int Column) SafeMark() =>
+    private (int Line, int Column) CurrentPosition() =>
         _parser.Current is { } current
             ? ((int)current.Start.Line, (int)current.Start.Column)
             : (1, 1);
@@ -97,7 +97,7 @@ internal sealed class YamlTreeReader
         Next<DocumentEnd>();
         if (Next() is not StreamEnd)
         {
-            throw Refuse("The file contains a second document", "one document");
+            throw CreateError("The file contains a second document", "one document");
         }
 
         return root;
@@ -108,20 +108,20 @@ internal sealed class YamlTreeReader
         var current = _parser.Current;
         if (current is AnchorAlias)
         {
-            throw Refuse(
+            throw CreateError(
                 "Aliases are not allowed in a manifest, and a value that begins with '*' is an alias",
-                $"the value in quotes: {Quoted()}"
+                $"the value in quotes: {QuoteCurrent()}"
             );
         }
 
         if (current is NodeEvent { Anchor.IsEmpty: false })
         {
-            throw Refuse("Anchors are not allowed in a manifest", "a value without '&'");
+            throw CreateError("Anchors are not allowed in a manifest", "a value without '&'");
         }
 
         if (current is NodeEvent { Tag.IsEmpty: false })
         {
-            throw Refuse("Tags are not allowed in a manifest", "a value without '!'");
+            throw CreateError("Tags are not allowed in a manifest", "a value without '!'");
         }
 
         return current switch
@@ -129,13 +129,13 @@ internal sealed class YamlTreeReader
             Scalar scalar => ReadScalar(scalar),
             SequenceStart => ReadSequence(),
             MappingStart => ReadMapping(),
-            _ => throw Refuse("This is not a value", "a value, a list or a mapping"),
+            _ => throw CreateError("This is not a value", "a value, a list or a mapping"),
         };
     }
 
-    private string Quoted()
+    private string QuoteCurrent()
     {
-        var (line, column) = SafeMark();
+        var (line, column) = CurrentPosition();
         return YamlMistake.Quote(_text, line, column);
     }
 
@@ -143,20 +143,20 @@ internal sealed class YamlTreeReader
     {
         if (scalar.Value.Length > ScalarLengthMax)
         {
-            throw Refuse(
+            throw CreateError(
                 $"A string of {scalar.Value.Length} characters is too long",
                 $"at most {ScalarLengthMax}"
             );
         }
 
-        var (line, column) = SafeMark();
+        var (line, column) = CurrentPosition();
         return new YamlScalar(scalar.Value, scalar.Style == ScalarStyle.Plain, line, column);
     }
 
     private YamlSequence ReadSequence()
     {
-        var (line, column) = SafeMark();
-        Deepen();
+        var (line, column) = CurrentPosition();
+        IncreaseDepth();
         var items = ImmutableArray.CreateBuilder<YamlNode>();
         while (Next() is not SequenceEnd)
         {
@@ -169,8 +169,8 @@ internal sealed class YamlTreeReader
 
     private YamlMapping ReadMapping()
     {
-        var (line, column) = SafeMark();
-        Deepen();
+        var (line, column) = CurrentPosition();
+        IncreaseDepth();
         var entries = ImmutableArray.CreateBuilder<YamlEntry>();
         var first = new Dictionary<string, YamlScalar>(StringComparer.Ordinal);
         while (Next() is not MappingEnd)
@@ -209,7 +209,7 @@ internal sealed class YamlTreeReader
     /// </summary>
     private void CheckKey(YamlScalar key)
     {
-        if (key.Plain && InvisibleCharacter.Find(key.Value) is >= 0 and var at)
+        if (key.IsPlain && InvisibleCharacter.Find(key.Value) is >= 0 and var at)
         {
             var name = InvisibleCharacter.Describe(key.Value[at]);
             var place = key with { Column = key.Column + at };
@@ -221,29 +221,31 @@ internal sealed class YamlTreeReader
         }
     }
 
-    private void Deepen()
+    private void IncreaseDepth()
     {
         if (++_depth > DepthMax)
         {
-            throw Refuse("The nesting is too deep", $"at most {DepthMax} levels");
+            throw CreateError("The nesting is too deep", $"at most {DepthMax} levels");
         }
     }
 
     private ParsingEvent Next() =>
-        _parser.MoveNext() ? _parser.Current! : throw Refuse("The file ends unexpectedly", null);
+        _parser.MoveNext()
+            ? _parser.Current!
+            : throw CreateError("The file ends unexpectedly", null);
 
     private void Next<T>()
         where T : ParsingEvent
     {
         if (Next() is not T)
         {
-            throw Refuse("The file ends in the middle of a value", null);
+            throw CreateError("The file ends in the middle of a value", null);
         }
     }
 
-    private InvalidYamlException Refuse(string message, string? expected)
+    private InvalidYamlException CreateError(string message, string? expected)
     {
-        var (line, column) = SafeMark();
+        var (line, column) = CurrentPosition();
         return new InvalidYamlException(message, expected, line, column);
     }
 }

@@ -28,7 +28,7 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
     public object? Default => Declaration.HasDefaultValue ? Declaration.DefaultValue : null;
 
     /// <summary>Returns the parameters of a delegate in order.</summary>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     public static FunctionParameter[] Of(Delegate function)
     {
         // Types come from the delegate, because they can be more specific (contravariance). Names and

@@ -10,8 +10,8 @@ internal static class InjectedArgument
 {
     /// <summary>Binds a parameter. Returns null if it is not a service.</summary>
     /// <exception cref="SignatureException">A required service is not registered.</exception>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
-    [RequiresDynamicCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     public static ParameterBinder? TryBind(
         FunctionParameter parameter,
         IServiceProviderIsService? known
@@ -42,7 +42,7 @@ internal static class InjectedArgument
             : context => context.Services.GetRequiredService(type);
     }
 
-    [RequiresDynamicCode(DelegateBinding.Reflects)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     private static ParameterBinder Keyed(
         FunctionParameter parameter,
         object? key,

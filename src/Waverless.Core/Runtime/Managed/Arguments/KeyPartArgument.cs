@@ -7,8 +7,8 @@ namespace Waverless.Runtime.Managed;
 /// <summary>
 /// Binds parameters to named placeholders in the key that started the invocation.
 /// </summary>
-[RequiresUnreferencedCode(DelegateBinding.Reflects)]
-[RequiresDynamicCode(DelegateBinding.Reflects)]
+[RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+[RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal static class KeyPartArgument
 {
     /// <summary>

@@ -26,8 +26,8 @@ internal static class PayloadArgument
 
     /// <summary>Creates a binder that passes the payload to the given parameter.</summary>
     /// <exception cref="SignatureException">The type cannot be deserialized from JSON.</exception>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
-    [RequiresDynamicCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     public static ParameterBinder Bind(FunctionParameter parameter, FunctionManifest manifest)
     {
         if (!IsPlain(parameter.Type))
@@ -71,8 +71,8 @@ internal static class PayloadArgument
         return context => context.Payload.Bytes.IsEmpty ? substitute : present(context);
     }
 
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
-    [RequiresDynamicCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     private static ParameterBinder Json(FunctionParameter parameter, FunctionManifest manifest)
     {
         if (manifest.IsStartedByKeysOnly)
@@ -88,12 +88,12 @@ internal static class PayloadArgument
             ? context => PayloadJson.Read(context, WebPayload.TypeOf(context, type))
             : context =>
                 PayloadJson.Read(context, WebPayload.TypeOf(context, type))
-                ?? throw PayloadJson.Bad(context, type.Type, "it is null.");
+                ?? throw PayloadJson.InvalidPayload(context, type.Type, "it is null.");
         return OrDefault(parameter, present);
     }
 
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
-    [RequiresDynamicCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     private static JsonTypeInfo TypeOf(FunctionParameter parameter)
     {
         try

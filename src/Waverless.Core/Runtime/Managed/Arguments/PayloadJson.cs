@@ -47,7 +47,7 @@ internal static class PayloadJson
         var bytes = WebPayload.Utf8Of(context);
         if (bytes.IsEmpty)
         {
-            throw Bad(context, type.Type, "it is empty.");
+            throw InvalidPayload(context, type.Type, "it is empty.");
         }
 
         byte[]? rented = null;
@@ -72,7 +72,7 @@ internal static class PayloadJson
         }
         catch (JsonException e)
         {
-            throw Bad(context, type.Type, Describe(e, type));
+            throw InvalidPayload(context, type.Type, Describe(e, type));
         }
         finally
         {
@@ -101,13 +101,17 @@ internal static class PayloadJson
     }
 
     /// <summary>Creates the exception for a payload that cannot be deserialized.</summary>
-    public static InvocationRefusedException Bad(FunctionContext context, Type type, string why)
+    public static InvocationRefusedException InvalidPayload(
+        FunctionContext context,
+        Type type,
+        string why
+    )
     {
         // A GET request without a body is a common cause of this error.
         var hint =
             context.Trigger is TriggerKind.Http && MayHaveNoBody(context)
                 ? " The payload of a request without a body is its query string."
-            : context.Trigger.IsOfKey() ? " The payload of a key event is the key."
+            : context.Trigger.IsKeyTrigger() ? " The payload of a key event is the key."
             : "";
         return new InvocationRefusedException(
             InvocationStatus.BadPayload,

@@ -7,8 +7,8 @@ namespace Waverless.Runtime.Managed;
 /// Binds parameters with simple types, such as <c>string</c>, <c>int</c>, <c>Guid</c> and enums, to
 /// the query string, the route or the headers of an HTTP request.
 /// </summary>
-[RequiresUnreferencedCode(DelegateBinding.Reflects)]
-[RequiresDynamicCode(DelegateBinding.Reflects)]
+[RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+[RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal static class QueryArgument
 {
     /// <summary>Returns whether a parameter has a simple type.</summary>

@@ -48,14 +48,14 @@ internal static class WebPayload
 
         var encoding =
             Charset.Of(context.Payload.ContentType, out var name)
-            ?? throw Refuse(context, $"has the unknown charset '{name}'; expected UTF-8");
+            ?? throw Reject(context, $"has the unknown charset '{name}'; expected UTF-8");
         try
         {
             return encoding.GetString(bytes);
         }
         catch (DecoderFallbackException)
         {
-            throw Refuse(
+            throw Reject(
                 context,
                 $"is not valid text in '{name}'; expected a Content-Type header with the correct "
                     + "charset, such as 'text/plain; charset=iso-8859-1'"
@@ -88,7 +88,7 @@ internal static class WebPayload
     public static string ArgumentOf(FunctionContext context, string? name)
     {
         var text = TextOf(context);
-        return name is not null && IsRequest(context) && MemberOf(context, name) is { } member
+        return name is not null && IsRequest(context) && QueryValueOf(context, name) is { } member
                 ? member
             : IsJson(context) && text.AsSpan().TrimStart() is ['"', ..] ? StringOf(text) ?? text
             : text;
@@ -104,9 +104,9 @@ internal static class WebPayload
     /// <summary>
     /// Returns the value of a query parameter. Null if the request does not contain the parameter.
     /// </summary>
-    public static string? MemberOf(FunctionContext context, string name) =>
+    public static string? QueryValueOf(FunctionContext context, string name) =>
         (context.Query ?? (IsQuery(context) ? TextOf(context) : null)) is { } query
-            ? MemberOf(query, name)
+            ? QueryValueOf(query, name)
             : null;
 
     /// <summary>
@@ -154,7 +154,7 @@ internal static class WebPayload
     private static bool Has(FunctionContext context, EventFlags flag) =>
         context.Call.Event is { } cause && (cause.Flags & flag) != 0;
 
-    private static string? MemberOf(string query, string name)
+    private static string? QueryValueOf(string query, string name)
     {
         foreach (var range in query.AsSpan().Split('&'))
         {
@@ -190,6 +190,6 @@ internal static class WebPayload
         }
     }
 
-    private static InvocationRefusedException Refuse(FunctionContext context, string why) =>
+    private static InvocationRefusedException Reject(FunctionContext context, string why) =>
         new(InvocationStatus.BadPayload, $"The payload of '{context.Address}' {why}.");
 }

@@ -13,18 +13,18 @@ namespace Waverless.Runtime.Managed;
 internal struct CallGate
 {
     /// <summary>Maximum number of concurrent operations other than reads and writes.</summary>
-    public const int BesideMax = 1_000;
+    public const int ConcurrentMax = 1_000;
 
     // The state is a single integer, so that an uncontended operation needs only one atomic
     // exchange to start and one to end.
     private const int Busy = 1;
     private const int Queued = 2;
     private const int Closed = 4;
-    private const int One = 8;
+    private const int CountUnit = 8;
 
     private int _state;
     private Queue<TaskCompletionSource>? _waiting;
-    private TaskCompletionSource? _left;
+    private TaskCompletionSource? _drained;
 
     /// <summary>Whether the invocation has ended.</summary>
     public readonly bool IsClosed => (Volatile.Read(in _state) & Closed) != 0;
@@ -41,7 +41,7 @@ internal struct CallGate
     /// </summary>
     /// <exception cref="InvalidOperationException">The invocation has ended.</exception>
     public bool TryEnter(FunctionAddress function) =>
-        Interlocked.CompareExchange(ref _state, Busy, 0) == 0 || TryEnterBeside(function);
+        Interlocked.CompareExchange(ref _state, Busy, 0) == 0 || TryEnterConcurrent(function);
 
     /// <summary>Waits for all earlier reads and writes, then starts a read or write.</summary>
     /// <exception cref="InvalidOperationException">The invocation has ended.</exception>
@@ -55,7 +55,7 @@ internal struct CallGate
         var waiting = _waiting!;
         lock (waiting)
         {
-            while (!TryEnterBeside(function))
+            while (!TryEnterConcurrent(function))
             {
                 var state = Volatile.Read(ref _state);
                 if ((state & (Busy | Closed)) == Busy && TryChange(state, state | Queued))
@@ -95,7 +95,7 @@ internal struct CallGate
             {
                 if ((state & ~Busy) == Closed)
                 {
-                    _left!.TrySetResult();
+                    _drained!.TrySetResult();
                 }
 
                 return;
@@ -120,15 +120,15 @@ internal struct CallGate
                 return false;
             }
 
-            if (state / One >= BesideMax)
+            if (state / CountUnit >= ConcurrentMax)
             {
                 throw new InvalidOperationException(
-                    $"An invocation can have at most {BesideMax} operations in progress. Await some of "
+                    $"An invocation can have at most {ConcurrentMax} operations in progress. Await some of "
                         + "them before you start more."
                 );
             }
 
-            if (TryChange(state, state + One))
+            if (TryChange(state, state + CountUnit))
             {
                 return true;
             }
@@ -150,9 +150,9 @@ internal struct CallGate
     /// <summary>Ends an operation that was started with <see cref="TryBegin"/>.</summary>
     public void End()
     {
-        if (Interlocked.Add(ref _state, -One) == Closed)
+        if (Interlocked.Add(ref _state, -CountUnit) == Closed)
         {
-            _left!.TrySetResult();
+            _drained!.TrySetResult();
         }
     }
 
@@ -164,17 +164,17 @@ internal struct CallGate
             return ValueTask.CompletedTask;
         }
 
-        _left ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var before = Interlocked.Or(ref _state, Closed);
         return before == 0 || (before & Closed) != 0
             ? ValueTask.CompletedTask
-            : new ValueTask(_left.Task);
+            : new ValueTask(_drained.Task);
     }
 
     private bool TryChange(int from, int to) =>
         Interlocked.CompareExchange(ref _state, to, from) == from;
 
-    private bool TryEnterBeside(FunctionAddress function)
+    private bool TryEnterConcurrent(FunctionAddress function)
     {
         while (true)
         {

@@ -14,13 +14,13 @@ internal sealed class DeadlineSource : IDisposable
 {
     // Timers support at most about 49 days. For later deadlines, the timer is started again after
     // this time.
-    private static readonly TimeSpan _waitMax = TimeSpan.FromDays(40);
+    private static readonly TimeSpan _maxDelay = TimeSpan.FromDays(40);
 
     private readonly CancellationTokenSource _source = new();
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly ITimer _timer;
-    private CancellationTokenRegistration _callerGone;
+    private CancellationTokenRegistration _callerRegistration;
     private Deadline _deadline;
 
     // Odd while an invocation uses this object. Each state change increments the value, so that a
@@ -54,7 +54,10 @@ internal sealed class DeadlineSource : IDisposable
     {
         _deadline = due;
         Interlocked.Increment(ref _state);
-        _callerGone = caller.UnsafeRegister(static self => ((DeadlineSource)self!).Fire(), this);
+        _callerRegistration = caller.UnsafeRegister(
+            static self => ((DeadlineSource)self!).Fire(),
+            this
+        );
         if (Volatile.Read(ref _alarm) > due.Timestamp)
         {
             SetTimer(due);
@@ -71,13 +74,13 @@ internal sealed class DeadlineSource : IDisposable
         var armed = Volatile.Read(ref _state);
         if ((armed & 1) == 0 || !Disarm(armed))
         {
-            _callerGone.Unregister();
+            _callerRegistration.Unregister();
             return false;
         }
 
         // Dispose waits for a running callback. The wait is short, because the callback sees the
         // changed state and returns.
-        _callerGone.Dispose();
+        _callerRegistration.Dispose();
         return _source.TryReset();
     }
 
@@ -86,7 +89,7 @@ internal sealed class DeadlineSource : IDisposable
     /// </summary>
     public void Dispose()
     {
-        _callerGone.Unregister();
+        _callerRegistration.Unregister();
         _timer.Dispose();
     }
 
@@ -152,8 +155,8 @@ internal sealed class DeadlineSource : IDisposable
         // Timers have a resolution of one millisecond. Rounding up avoids a timer that fires too
         // early and has to be set again.
         _timer.Change(
-            left >= _waitMax
-                ? _waitMax
+            left >= _maxDelay
+                ? _maxDelay
                 : TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)),
             Timeout.InfiniteTimeSpan
         );

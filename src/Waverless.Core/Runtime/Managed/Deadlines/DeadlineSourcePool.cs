@@ -7,9 +7,9 @@ namespace Waverless.Runtime.Managed;
 internal sealed class DeadlineSourcePool(TimeProvider time, ILogger log) : IDisposable
 {
     /// <summary>Maximum number of <see cref="DeadlineSource"/> instances in the pool.</summary>
-    public const int KeptMax = 64;
+    public const int PooledMax = 64;
 
-    private readonly DeadlineSource?[] _kept = new DeadlineSource?[KeptMax];
+    private readonly DeadlineSource?[] _pooled = new DeadlineSource?[PooledMax];
 
     public DeadlineSource Rent(Deadline deadline, CancellationToken caller)
     {
@@ -24,7 +24,7 @@ internal sealed class DeadlineSourcePool(TimeProvider time, ILogger log) : IDisp
     /// </summary>
     public void Return(DeadlineSource source)
     {
-        if (!source.TryReset() || !TryKeep(source))
+        if (!source.TryReset() || !TryAdd(source))
         {
             source.Dispose();
         }
@@ -40,9 +40,9 @@ internal sealed class DeadlineSourcePool(TimeProvider time, ILogger log) : IDisp
 
     private DeadlineSource? Take()
     {
-        for (var i = 0; i < _kept.Length; i++)
+        for (var i = 0; i < _pooled.Length; i++)
         {
-            if (_kept[i] is not null && Interlocked.Exchange(ref _kept[i], null) is { } source)
+            if (_pooled[i] is not null && Interlocked.Exchange(ref _pooled[i], null) is { } source)
             {
                 return source;
             }
@@ -51,11 +51,14 @@ internal sealed class DeadlineSourcePool(TimeProvider time, ILogger log) : IDisp
         return null;
     }
 
-    private bool TryKeep(DeadlineSource source)
+    private bool TryAdd(DeadlineSource source)
     {
-        for (var i = 0; i < _kept.Length; i++)
+        for (var i = 0; i < _pooled.Length; i++)
         {
-            if (_kept[i] is null && Interlocked.CompareExchange(ref _kept[i], source, null) is null)
+            if (
+                _pooled[i] is null
+                && Interlocked.CompareExchange(ref _pooled[i], source, null) is null
+            )
             {
                 return true;
             }

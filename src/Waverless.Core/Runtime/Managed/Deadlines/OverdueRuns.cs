@@ -18,7 +18,7 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
     /// Grace period after a function's token was cancelled. A warning is logged if the function runs
     /// longer.
     /// </summary>
-    public static readonly TimeSpan UnwindingMax = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ulong, FunctionAddress> _runs = new();
 
@@ -27,14 +27,14 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
 
     /// <summary>
     /// Waits for a function that was cancelled at its deadline. Reports the function as overdue if
-    /// it is still running after <see cref="UnwindingMax"/>.
+    /// it is still running after <see cref="GracePeriod"/>.
     /// </summary>
     /// <param name="running">Completes when the function has ended or failed.</param>
     /// <param name="call">Invocation of the function.</param>
     /// <param name="ct">Stops waiting.</param>
     public async ValueTask WaitAsync(Task running, Invocation call, CancellationToken ct)
     {
-        if (ct.IsCancellationRequested || await HasEndedSoonAsync(running))
+        if (ct.IsCancellationRequested || await TryWaitForEndAsync(running))
         {
             return;
         }
@@ -55,13 +55,13 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
     }
 
     /// <summary>
-    /// Waits for a function to end, and returns whether it ended within <see cref="UnwindingMax"/>.
+    /// Waits for a function to end, and returns whether it ended within <see cref="GracePeriod"/>.
     /// </summary>
-    public async ValueTask<bool> HasEndedSoonAsync(Task running)
+    public async ValueTask<bool> TryWaitForEndAsync(Task running)
     {
         try
         {
-            await running.WithinAsync(UnwindingMax, time);
+            await running.WithinAsync(GracePeriod, time);
         }
         catch (Exception)
         {

@@ -27,7 +27,7 @@ internal sealed record FunctionAccess(ImmutableArray<AccessRule> Rules, bool All
     /// Adds the authorization attributes of a method and its class. The attributes are recognized
     /// by name, because functions also run in hosts without ASP.NET Core.
     /// </summary>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     public FunctionAccess With(MethodInfo method)
     {
         var attributes = method
@@ -52,7 +52,7 @@ internal sealed record FunctionAccess(ImmutableArray<AccessRule> Rules, bool All
         );
     }
 
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     private static string? Read(Type data, Attribute attribute, string name) =>
         data.GetProperty(name)?.GetValue(attribute) as string;
 }

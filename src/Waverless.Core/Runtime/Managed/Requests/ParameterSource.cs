@@ -17,14 +17,14 @@ internal sealed record ParameterSource(string Kind, string? Name)
     public const string Services = "Services";
 
     private const string Namespace = "Microsoft.AspNetCore.Mvc";
-    private const string From = "From";
-    private const string End = "Attribute";
+    private const string Prefix = "From";
+    private const string Suffix = "Attribute";
 
     /// <summary>Part of the request that contains the value. Null for the body and services.</summary>
     public RequestPart? Part => Enum.TryParse<RequestPart>(Kind, out var part) ? part : null;
 
     /// <summary>Returns the source of a parameter. Null if no attribute sets it.</summary>
-    [RequiresUnreferencedCode(DelegateBinding.Reflects)]
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     public static ParameterSource? Of(ParameterInfo parameter)
     {
         foreach (var attribute in parameter.GetCustomAttributes())
@@ -32,12 +32,12 @@ internal sealed record ParameterSource(string Kind, string? Name)
             var type = attribute.GetType();
             if (
                 type.Namespace == Namespace
-                && type.Name.StartsWith(From, StringComparison.Ordinal)
-                && type.Name.EndsWith(End, StringComparison.Ordinal)
+                && type.Name.StartsWith(Prefix, StringComparison.Ordinal)
+                && type.Name.EndsWith(Suffix, StringComparison.Ordinal)
             )
             {
                 var name = type.GetProperty("Name")?.GetValue(attribute) as string;
-                return new ParameterSource(type.Name[From.Length..^End.Length], name);
+                return new ParameterSource(type.Name[Prefix.Length..^Suffix.Length], name);
             }
         }
 

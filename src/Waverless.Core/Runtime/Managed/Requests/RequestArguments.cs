@@ -8,8 +8,8 @@ namespace Waverless.Runtime.Managed;
 /// Binds delegate parameters to parts of an HTTP request, based on the route or on the parameter's
 /// attribute. Also records which parts of the request the function reads.
 /// </summary>
-[RequiresUnreferencedCode(DelegateBinding.Reflects)]
-[RequiresDynamicCode(DelegateBinding.Reflects)]
+[RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+[RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal sealed class RequestArguments
 {
     private readonly FunctionDeclaration _declaration;
@@ -79,7 +79,7 @@ internal sealed class RequestArguments
         ReadsQuery |= part == RequestPart.Query || (part == RequestPart.Route && _hasPlainPath);
         var read = QueryArgument.Bind(parameter, part, name);
         return KeyPartArgument.TryBind(parameter, _declaration.Placeholders) is { } ofKey
-            ? context => context.Trigger.IsOfKey() ? ofKey(context) : read(context)
+            ? context => context.Trigger.IsKeyTrigger() ? ofKey(context) : read(context)
             : read;
     }
 

@@ -25,7 +25,7 @@ internal static class RequestValue
 
         return parser(text, out value)
             ? true
-            : throw Refuse(
+            : throw Reject(
                 name,
                 $"The {Kind(part)} '{name}' of '{context.Address}' is '{text}'; expected "
                     + $"{Expected(typeof(T))}."
@@ -48,10 +48,10 @@ internal static class RequestValue
             ? $"it is missing from the {place}. Expected {Expected(type)}."
             : $"this call is of kind {context.Trigger} and has no {place}. Make the parameter "
                 + "nullable to accept such calls.";
-        return Refuse(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {why}");
+        return Reject(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {why}");
     }
 
-    private static InvocationRefusedException Refuse(string name, string why) =>
+    private static InvocationRefusedException Reject(string name, string why) =>
         new(InvocationStatus.BadPayload, why)
         {
             Invalid = new InvalidFields([KeyValuePair.Create(name, why)]),
@@ -67,7 +67,7 @@ internal static class RequestValue
                 route,
                 name
             ),
-            _ => WebPayload.MemberOf(context, name),
+            _ => WebPayload.QueryValueOf(context, name),
         };
 
     private static string Kind(RequestPart part) =>

@@ -32,7 +32,7 @@ internal static class InputRules
         {
             if (rule.GetValidationResult(value, validation) is { } wrong)
             {
-                context.Invalid.Add(
+                context.FieldErrors.Add(
                     KeyValuePair.Create(name, wrong.ErrorMessage ?? "is not valid")
                 );
             }
@@ -47,7 +47,7 @@ internal static class InputRules
             return;
         }
 
-        var fields = context.Invalid.Take(FieldsMax).ToList();
+        var fields = context.FieldErrors.Take(FieldsMax).ToList();
         var reasons = string.Join(" ", fields.Select(field => $"{field.Key}: {field.Value}"));
         throw new InvocationRefusedException(
             InvocationStatus.BadPayload,

@@ -86,7 +86,7 @@ internal sealed class JsonRules
         JsonTypeInfo type
     )
     {
-        if (value is not null && context.Invalid.Count < InputRules.FieldsMax)
+        if (value is not null && context.FieldErrors.Count < InputRules.FieldsMax)
         {
             Walk(context, path, value, type);
         }

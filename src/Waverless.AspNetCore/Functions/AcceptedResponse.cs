@@ -1,0 +1,37 @@
+using System.Buffers;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Waverless.AspNetCore.Problems;
+using Waverless.Events;
+using Waverless.Jobs;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>
+/// Writes the response to <c>Prefer: respond-async</c>: status 202, the id of the event that will run
+/// the call, and the address of its status.
+/// </summary>
+internal static class AcceptedResponse
+{
+    private const string Applied = "Preference-Applied";
+
+    public static Task WriteAsync(HttpContext context, EventId id, JobId? job)
+    {
+        if (job is { } known)
+        {
+            context.Response.Headers.Location = JobStatusRoute.LocationOf(context, known);
+        }
+
+        context.Response.StatusCode = StatusCodes.Status202Accepted;
+        context.Response.Headers[Applied] = RequestPreferences.Async;
+        var body = new ArrayBufferWriter<byte>(64);
+        using (var json = new Utf8JsonWriter(body, WireJson.Options))
+        {
+            json.WriteStartObject();
+            json.WriteString("id", id.ToString());
+            json.WriteEndObject();
+        }
+
+        return FunctionResponder.WriteAsync(context, body.WrittenMemory, MediaType.Json);
+    }
+}

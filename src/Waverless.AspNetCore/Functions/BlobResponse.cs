@@ -1,0 +1,45 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Net.Http.Headers;
+using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
+using Waverless.Nodes;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>
+/// Sends a blob as the response of a function, with support for ranges and for the header
+/// <c>If-None-Match</c>. The content is read in chunks.
+/// </summary>
+internal static class BlobResponse
+{
+    private const string Binary = "application/octet-stream";
+
+    public static async Task WriteAsync(HttpContext context, BlobBody blob, string? contentType)
+    {
+        var store = context.RequestServices.GetRequiredService<Node>().Store(blob.App);
+        using var reader = await store.OpenBlobReadAsync(blob.Key, context.RequestAborted);
+        if (reader is null)
+        {
+            context.Response.Headers.Clear();
+            await FunctionResponder.FailAsync(
+                context,
+                StatusTable.NotFound,
+                $"The blob '{blob.Key}' does not exist."
+            );
+            return;
+        }
+
+        FunctionResponder.AddHeaders(context);
+        await using var content = reader.AsStream();
+        await TypedResults
+            .Stream(
+                content,
+                contentType ?? reader.ContentType ?? Binary,
+                blob.FileName ?? reader.FileName,
+                entityTag: new EntityTagHeaderValue($"\"{reader.Number:x}\""),
+                enableRangeProcessing: true
+            )
+            .ExecuteAsync(context);
+    }
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>
+/// Reads the response of a function with <c>answer: cgi</c>. The function returns header lines, an
+/// empty line and the body. The header <c>Status</c> sets the status code, which is 200 by default.
+/// </summary>
+internal sealed class CgiResponse
+{
+    /// <summary>Maximum length of the headers, in bytes.</summary>
+    internal const int HeadBytesMax = 32 << 10;
+
+    private const string Expected =
+        "expected headers such as 'Content-Type: text/html', an empty line and the body";
+
+    /// <summary>Headers that only the server sets. Values from the function are ignored.</summary>
+    private static readonly string[] Framing =
+    [
+        "Connection",
+        "Content-Length",
+        "Keep-Alive",
+        "Transfer-Encoding",
+        "Upgrade",
+    ];
+
+    private CgiResponse() { }
+
+    /// <summary>Request feature that marks a request whose function returns a CGI response.</summary>
+    internal static CgiResponse Instance { get; } = new();
+
+    /// <summary>
+    /// Copies the status and headers from the function's output to the HTTP response. Only the body
+    /// remains in <paramref name="answer"/>.
+    /// </summary>
+    /// <returns>The reason why the output is invalid. Null if it is valid.</returns>
+    internal static string? ApplyHead(HttpContext context, ref ReadOnlyMemory<byte> answer)
+    {
+        var response = context.Response;
+        var length = Read(answer.Span, response, out var why);
+        if (why is null)
+        {
+            answer = answer[length..];
+            return null;
+        }
+
+        response.Headers.Clear();
+        response.StatusCode = StatusCodes.Status200OK;
+        return why;
+    }
+
+    /// <summary>Copies the headers to the response and returns the offset of the body.</summary>
+    private static int Read(ReadOnlySpan<byte> answer, HttpResponse response, out string? why)
+    {
+        var at = 0;
+        var hasStatus = false;
+        while (at < Math.Min(answer.Length, HeadBytesMax))
+        {
+            var end = answer[at..].IndexOf((byte)'\n');
+            if (end < 0)
+            {
+                break;
+            }
+
+            var line = Encoding.Latin1.GetString(answer.Slice(at, end)).TrimEnd('\r');
+            at += end + 1;
+            if (line.Length == 0)
+            {
+                if (!hasStatus && response.Headers.ContainsKey("Location"))
+                {
+                    response.StatusCode = StatusCodes.Status302Found;
+                }
+
+                why = null;
+                return at;
+            }
+
+            if (!TryApplyHeader(line, response, ref hasStatus))
+            {
+                why = $"The function's response has the line '{Show(line)}'; {Expected}.";
+                return 0;
+            }
+        }
+
+        why = $"The function's response has no empty line after its headers; {Expected}.";
+        return 0;
+    }
+
+    private static bool TryApplyHeader(string line, HttpResponse response, ref bool hasStatus)
+    {
+        var colon = line.IndexOf(':', StringComparison.Ordinal);
+        if (colon <= 0 || !line[..colon].All(IsToken) || line.Any(char.IsControl))
+        {
+            return false;
+        }
+
+        var (name, value) = (line[..colon], line[(colon + 1)..].Trim());
+        if (name.Equals("Status", StringComparison.OrdinalIgnoreCase))
+        {
+            hasStatus = true;
+            var isNumber = int.TryParse(
+                value.Split(' ')[0],
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out var status
+            );
+            response.StatusCode = status;
+            return isNumber && status is >= 200 and <= 599;
+        }
+
+        if (!Framing.Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            response.Headers.Append(name, value);
+        }
+
+        return value.All(char.IsAscii);
+    }
+
+    private static bool IsToken(char character) =>
+        char.IsAsciiLetterOrDigit(character) || "!#$%&'*+-.^_`|~".Contains(character);
+
+    private static string Show(string line) =>
+        string.Concat(line.Take(80).Select(one => char.IsControl(one) ? '\uFFFD' : one));
+}

@@ -1,0 +1,163 @@
+using System.Buffers;
+using Microsoft.AspNetCore.Http;
+using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>
+/// Writes the responses to calls of functions. Responses of an app's own server are forwarded
+/// instead, and only <see cref="AddHeaders"/> applies to them.
+/// </summary>
+internal static class FunctionResponder
+{
+    // Longer bodies are written with backpressure. Shorter ones are flushed when the response ends.
+    private const int UnflushedBytesMax = 16 << 10;
+
+    /// <summary>
+    /// Adds the node's headers to the response of a function. Called for every invocation, after
+    /// the function's own headers are set and before the response starts.
+    /// </summary>
+    public static void AddHeaders(HttpContext context) => TraceHeaders.AddToResponse(context);
+
+    /// <summary>Writes the result of an invocation.</summary>
+    public static Task WriteAsync(HttpContext context, in InvocationResult result)
+    {
+        if (!result.IsCompleted)
+        {
+            return FailAsync(context, result);
+        }
+
+        if (result.Head is { } head)
+        {
+            Apply(head, context.Response);
+        }
+
+        var (body, contentType) = (result.Body, result.ContentType);
+        if (context.Features.Get<CgiResponse>() is not null)
+        {
+            if (CgiResponse.ApplyHead(context, ref body) is { } why)
+            {
+                return FailAsync(context, StatusTable.Failed, why);
+            }
+
+            contentType = context.Response.ContentType;
+        }
+
+        // Send an error response unchanged, even if the request has ?wait=cascade. A cascade response
+        // always has status 200 or 202, which would hide the error.
+        var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest;
+        return result.Cascade is { } cascade && !isRefused
+                ? CascadeResponse.WriteAsync(context, body, contentType, cascade)
+            : result.Head?.Blob is { } blob ? BlobResponse.WriteAsync(context, blob, contentType)
+            : WriteAsync(context, body, contentType);
+    }
+
+    /// <summary>Writes a response with a complete body and sets its Content-Length.</summary>
+    public static Task WriteAsync(
+        HttpContext context,
+        ReadOnlyMemory<byte> body,
+        string? contentType
+    )
+    {
+        AddHeaders(context);
+        var response = context.Response;
+        if (
+            response.StatusCode
+            is StatusCodes.Status204NoContent
+                or StatusCodes.Status304NotModified
+        )
+        {
+            // Responses with status 204 or 304 have neither a body nor a Content-Length header.
+            return Task.CompletedTask;
+        }
+
+        response.ContentLength = body.Length;
+        if (!body.IsEmpty || contentType is not null)
+        {
+            response.ContentType = MediaType.Of(contentType, body.Span);
+        }
+
+        if (body.IsEmpty)
+        {
+            return Task.CompletedTask;
+        }
+
+        var starting = response.StartAsync(context.RequestAborted);
+        if (!starting.IsCompletedSuccessfully || body.Length > UnflushedBytesMax)
+        {
+            return FlushAsync(starting, response, body);
+        }
+
+        response.BodyWriter.Write(body.Span);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Sets the status and headers of a function's response.</summary>
+    private static void Apply(ResponseHead head, HttpResponse response)
+    {
+        response.StatusCode = head.Status;
+        foreach (var (name, value) in head.ClientHeaders)
+        {
+            response.Headers.Append(name, value);
+        }
+    }
+
+    /// <summary>Writes the failure of an invocation.</summary>
+    public static Task FailAsync(HttpContext context, ProblemKind kind, string? detail)
+    {
+        AddHeaders(context);
+        return ProblemWriter.WriteAsync(context, kind, detail);
+    }
+
+    /// <summary>Rejects a request before any function is invoked.</summary>
+    public static Task RejectAsync(HttpContext context, ProblemKind kind, string? detail) =>
+        ProblemWriter.WriteAsync(context, kind, detail);
+
+    private static async Task FlushAsync(
+        Task starting,
+        HttpResponse response,
+        ReadOnlyMemory<byte> body
+    )
+    {
+        await starting;
+        await response.BodyWriter.WriteAsync(body, response.HttpContext.RequestAborted);
+    }
+
+    private static Task FailAsync(HttpContext context, in InvocationResult result)
+    {
+        if (context.RequestAborted.IsCancellationRequested)
+        {
+            // The caller has disconnected. The status is only for the host's own logs.
+            context.Response.StatusCode = StatusTable.Cancelled.Status;
+            return Task.CompletedTask;
+        }
+
+        // The caller is still connected, so the node itself cancelled the call.
+        var kind =
+            result.Status == InvocationStatus.Cancelled
+                ? StatusTable.Unavailable
+                : StatusTable.Of(result.Status);
+        if (kind.Status >= StatusCodes.Status500InternalServerError)
+        {
+            return FailInternallyAsync(context, kind, result.Error);
+        }
+
+        AddHeaders(context);
+        var errors = result.Invalid?.Items ?? [];
+        return ProblemWriter.WriteAsync(
+            context,
+            new Problem(kind, result.Error) { Errors = errors }
+        );
+    }
+
+    private static async Task FailInternallyAsync(
+        HttpContext context,
+        ProblemKind kind,
+        string? detail
+    )
+    {
+        var isShown = await FailureDetails.AreShownToAsync(context);
+        await FailAsync(context, kind, isShown ? detail : null);
+    }
+}

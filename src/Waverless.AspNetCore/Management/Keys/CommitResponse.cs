@@ -1,0 +1,36 @@
+using Microsoft.AspNetCore.Http;
+using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.AspNetCore.Management.Keys;
+
+/// <summary>Writes the result of a commit as an HTTP response.</summary>
+internal static class CommitResponse
+{
+    public static Task WriteAsync(HttpContext context, in CommitResult result)
+    {
+        if (result.IsCommitted)
+        {
+            var number = result.Revision.Number;
+            return ManagementResponse.WriteAsync(
+                context,
+                json => json.WriteNumber("revision", number)
+            );
+        }
+
+        var kind = result switch
+        {
+            { Status: CommitStatus.ConditionFailed } => StatusTable.ConditionFailed,
+            { Status: CommitStatus.Unknown } => StatusTable.Unavailable,
+            { Rejection: CommitRejection.TooLarge } => StatusTable.PayloadTooLarge,
+            _ => StatusTable.Of(CommitFailures.StatusOf(result)),
+        };
+        return ProblemWriter.WriteAsync(context, kind, result.Reason ?? DescribeFailure(result));
+    }
+
+    private static string DescribeFailure(in CommitResult result) =>
+        result.Status == CommitStatus.ConditionFailed
+            ? "The key's revision differs from 'revision'; nothing was written."
+            : "The result of the write is unknown; it may have taken effect.";
+}

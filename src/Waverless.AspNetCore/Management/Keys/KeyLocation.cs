@@ -1,0 +1,127 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Net;
+using System.Text;
+using System.Text.Unicode;
+using Microsoft.AspNetCore.Http;
+using Waverless.Apps;
+using Waverless.AspNetCore.Problems;
+using Waverless.Kv;
+
+namespace Waverless.AspNetCore.Management.Keys;
+
+/// <summary>
+/// The key that a request names, as text in <c>key</c> or as bytes in <c>keyBase64</c>.
+/// </summary>
+/// <param name="Partition">Partition that holds the key.</param>
+/// <param name="Key">The key.</param>
+internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
+{
+    private const string Expected =
+        "Expected 'key' with the key in UTF-8, or 'keyBase64' if the key is not text.";
+
+    /// <summary>
+    /// Whether the requested partition differs from the key's partition under the current manifest.
+    /// An earlier manifest may have placed the key in the requested partition.
+    /// </summary>
+    public bool IsMisplaced { get; private init; }
+
+    /// <summary>
+    /// Wraps an endpoint in a handler that reads the app and the key from the request. The handler
+    /// accepts only deployed apps, because the cluster stores its secrets under other app names.
+    /// </summary>
+    public static RequestDelegate ForRead(
+        NodeAccess node,
+        Func<HttpContext, KeyLocation, Task> endpoint
+    ) =>
+        StoreFailures.HandleErrors(context =>
+        {
+            var name = context.Request.RouteValues["app"] as string ?? "";
+            return !node.Catalog.Apps.TryGetValue(name, out var app)
+                    ? ProblemWriter.WriteAsync(
+                        context,
+                        StatusTable.NotFound,
+                        $"There is no app '{name}'."
+                    )
+                : KeyOf(context.Request) is not { Length: > 0 } key
+                    ? ProblemWriter.WriteAsync(context, StatusTable.BadRequest, Expected)
+                : Of(context.Request.Query, app, key) is { } place ? endpoint(context, place)
+                : ProblemWriter.WriteAsync(
+                    context,
+                    StatusTable.BadRequest,
+                    $"'partition' is '{context.Request.Query["partition"]}'; expected 0 to "
+                        + $"{app.Partitions.Count - 1}. Omit it to use the key's own partition."
+                );
+        });
+
+    /// <summary>
+    /// Wraps an endpoint that changes a key, like <see cref="ForRead"/>. The handler also rejects
+    /// the request if the key does not belong to the requested partition.
+    /// </summary>
+    public static RequestDelegate ForWrite(
+        NodeAccess node,
+        Func<HttpContext, KeyLocation, Task> endpoint
+    ) =>
+        ForRead(
+            node,
+            (context, place) =>
+                place.IsMisplaced
+                    ? ProblemWriter.WriteAsync(
+                        context,
+                        StatusTable.BadRequest,
+                        $"'{place.Key}' does not belong to partition {place.Partition.Number}. "
+                            + "Omit 'partition' to change the key in its own partition."
+                    )
+                    : endpoint(context, place)
+        );
+
+    /// <summary>
+    /// Returns the key together with its partition. Null if the app has no partition with the
+    /// requested number.
+    /// </summary>
+    private static KeyLocation? Of(IQueryCollection query, DeployedApp app, byte[] key)
+    {
+        var own = app.Partitions.PartitionOf(key);
+        var text = query["partition"].ToString();
+        return
+            (text.Length == 0 ? own : PartitionOf(text)) is { } partition
+            && partition < app.Partitions.Count
+            ? new KeyLocation(new PartitionId(app.Manifest.Name, partition), new KvKey(key))
+            {
+                IsMisplaced = partition != own,
+            }
+            : null;
+    }
+
+    /// <summary>Returns the bytes of the key. Null if they cannot be decoded.</summary>
+    private static byte[]? KeyOf(HttpRequest request)
+    {
+        var encoded = request.Query["keyBase64"].ToString();
+        if (encoded.Length == 0)
+        {
+            return IsText(request.QueryString)
+                ? Encoding.UTF8.GetBytes(request.Query["key"].ToString())
+                : null;
+        }
+
+        var bytes = new byte[Base64.GetMaxDecodedFromUtf8Length(encoded.Length)];
+        return Convert.TryFromBase64String(encoded, bytes, out var length) ? bytes[..length] : null;
+    }
+
+    /// <summary>
+    /// Returns whether a query string decodes to valid UTF-8. The web server does not decode
+    /// invalid bytes, so it would mistake <c>%FF</c> for a key of three characters.
+    /// </summary>
+    private static bool IsText(QueryString query)
+    {
+        var raw = Encoding.UTF8.GetBytes(query.Value ?? "");
+        return Utf8.IsValid(WebUtility.UrlDecodeToBytes(raw, 0, raw.Length));
+    }
+
+    /// <summary>Parses the number of a partition. Null if the text is not a valid number.</summary>
+    public static int? PartitionOf(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        && number < PartitionId.CountMax
+            ? number
+            : null;
+}

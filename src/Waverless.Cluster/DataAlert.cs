@@ -1,0 +1,67 @@
+namespace Waverless.Cluster;
+
+/// <summary>The reason why a node of a cluster does not serve all of its data.</summary>
+/// <param name="Code">The reason as a code, for programs.</param>
+/// <param name="Text">A description of the problem and its solution.</param>
+internal sealed record DataAlert(string Code, string Text)
+{
+    /// <summary>
+    /// Code for a cluster that has not assigned its data to nodes yet, because it is waiting for
+    /// nodes to start.
+    /// </summary>
+    public const string NodesAwaited = "nodes_awaited";
+
+    /// <summary>Code for a node that cannot reach the database of its cluster.</summary>
+    public const string DatabaseUnreachable = "database_unreachable";
+
+    /// <summary>Code for a node that another process with the same id has replaced.</summary>
+    public const string NodeReplaced = "node_replaced";
+
+    /// <summary>
+    /// Returns the problem to report when a newer process with the same node id has replaced this
+    /// process.
+    /// </summary>
+    public static DataAlert Replaced(NodeId node) =>
+        new(
+            NodeReplaced,
+            $"Another process with the node id {node} was started later and has replaced this one. "
+                + "This process serves no data. Stop it, or give it another node id."
+        );
+
+    /// <summary>
+    /// Returns the reason why a node does not serve all of its data, or null if the node serves all
+    /// of it.
+    /// </summary>
+    public static DataAlert? Of(ClusterMember member)
+    {
+        if (member.Members.IsReplaced)
+        {
+            return Replaced(member.Self);
+        }
+
+        if (member.Leases is { } leases)
+        {
+            return leases.Alert;
+        }
+
+        if (member.Moves is not { } moves)
+        {
+            return null;
+        }
+
+        var follower = moves.Follower;
+        if (follower.Loss is { } loss)
+        {
+            return new(loss.Code, loss.Text);
+        }
+
+        return follower.Awaited is { IsEmpty: false } awaited
+            ? new(
+                NodesAwaited,
+                "The cluster is waiting for the first start of nodes "
+                    + $"{string.Join(", ", awaited)}, because they may have data. Start them, or set "
+                    + "'Waverless:AcceptDataLoss' to true to continue without them."
+            )
+            : null;
+    }
+}

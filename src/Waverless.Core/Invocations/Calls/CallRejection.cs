@@ -1,0 +1,37 @@
+using Waverless.Apps;
+using Waverless.Kv;
+
+namespace Waverless.Invocations;
+
+/// <summary>Creates the results of calls that are refused before they start.</summary>
+internal static class CallRejection
+{
+    public static InvocationResult NotFound(CatalogSnapshot snapshot, FunctionAddress address) =>
+        InvocationResult.Fail(
+            InvocationStatus.NotFound,
+            snapshot.Apps.TryGetValue(address.App, out var app)
+                ? $"The app '{address.App}' has no function '{address.Function}'; it has: "
+                    + string.Join(", ", app.Manifest.Functions.Take(16).Select(f => f.Name))
+                    + "."
+                : KvRejection.UnknownApp(address.App)
+        );
+
+    public static InvocationResult QueueFull(DeployedFunction function) =>
+        InvocationResult.Fail(
+            InvocationStatus.QueueFull,
+            $"The queue of '{function.Address}' is full "
+                + $"({function.Manifest.Limits.Queue} waiting); try again later."
+        );
+
+    public static InvocationResult Stopping(FunctionAddress function) =>
+        InvocationResult.Fail(
+            InvocationStatus.Unavailable,
+            $"The node is stopping; '{function}' was not started."
+        );
+
+    public static InvocationResult Cancelled(FunctionAddress function) =>
+        InvocationResult.Fail(
+            InvocationStatus.Cancelled,
+            $"The caller disconnected before '{function}' started."
+        );
+}

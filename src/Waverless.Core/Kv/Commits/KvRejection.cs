@@ -1,0 +1,80 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Timers;
+
+namespace Waverless.Kv;
+
+/// <summary>Creates the results and error messages of rejected commits.</summary>
+internal static class KvRejection
+{
+    private const int ShownKeyBytesMax = 80;
+
+    public static CommitResult KeyLength(ReadOnlySpan<byte> key, int max) =>
+        CommitResult.Rejected(
+            CommitRejection.TooLarge,
+            $"The key '{FormatKey(key)}' has {key.Length} bytes; expected 1 to {max}."
+        );
+
+    public static CommitResult ValueLength(ReadOnlySpan<byte> key, long length, long max) =>
+        CommitResult.Rejected(
+            CommitRejection.TooLarge,
+            $"The value of '{FormatKey(key)}' has {length} bytes; expected at most {max}."
+        );
+
+    public static CommitResult BatchSize(Commit commit, KvLimits limits) =>
+        CommitResult.Rejected(
+            CommitRejection.TooLarge,
+            $"The batch has {commit.OperationCount} operations and {commit.EncodedBytes} bytes; "
+                + $"expected at most {limits.BatchOperationsMax} and {limits.BatchBytesMax}. Use "
+                + "several batches, or CommitManyAsync and DeleteRangeAsync."
+        );
+
+    public static CommitResult CrossPartition(PartitionId one, PartitionId other) =>
+        CommitResult.Rejected(
+            CommitRejection.CrossPartition,
+            $"The batch has keys in {one} and {other}; expected one partition. Use one batch per "
+                + "partition with 'commit: immediate', or enqueue a message to the other partition."
+        );
+
+    public static CommitResult Backlog(string app, long backlog, long max) =>
+        CommitResult.Rejected(
+            CommitRejection.Overloaded,
+            $"App '{app}' has a backlog of {backlog} events, and the limit is {max}. Try again later."
+        );
+
+    public static CommitResult BacklogHard(string app, long backlog, long max) =>
+        CommitResult.Rejected(
+            CommitRejection.StorageFull,
+            $"App '{app}' has a backlog of {backlog} events, and the hard limit is {max}. Try again "
+                + "later."
+        );
+
+    public static CommitResult Delayed(PartitionId partition, long max, bool isReserve) =>
+        CommitResult.Rejected(
+            isReserve ? CommitRejection.StorageFull : CommitRejection.Overloaded,
+            $"Partition {partition} has reached its limit of {max} delayed messages. Try again later."
+        );
+
+    public static CommitResult Timers(int count) =>
+        CommitResult.Rejected(
+            CommitRejection.TooLarge,
+            $"The batch has {count} timers; expected at most {TimerLimits.TimersPerBatchMax}."
+        );
+
+    public static CommitResult Messages(int count) =>
+        CommitResult.Rejected(
+            CommitRejection.TooLarge,
+            $"The batch has {count} messages; expected at most {MessageLimits.MessagesMax}."
+        );
+
+    public static string UnknownApp(string app) => $"App '{app}' is not deployed.";
+
+    public static string FormatKey(ReadOnlySpan<byte> key) =>
+        key.Length <= ShownKeyBytesMax
+            ? Encoding.UTF8.GetString(key)
+            : Encoding.UTF8.GetString(key[..ShownKeyBytesMax]) + "...";
+
+    public static string OtherApp(ReadOnlySpan<byte> key, DeployedFunction function) =>
+        $"The key '{FormatKey(key)}' belongs to another app. Function '{function.Address}' can write only "
+        + "keys of its own app.";
+}

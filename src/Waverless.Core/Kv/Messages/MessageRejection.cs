@@ -1,0 +1,106 @@
+using Waverless.Apps;
+using Waverless.Invocations;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>Reason why a message cannot be sent.</summary>
+/// <param name="Status">Status of the invocation that tries to send the message.</param>
+/// <param name="Reason">Error message that names the function and what was expected.</param>
+internal sealed record MessageRejection(InvocationStatus Status, string Reason)
+{
+    /// <summary>Returns the reason why a message cannot be sent. Null if it can be sent.</summary>
+    /// <param name="catalog">Catalog of the deployed functions.</param>
+    /// <param name="app">App of the sender.</param>
+    /// <param name="sender">Function that sends the message. Null for host code.</param>
+    /// <param name="message">The message.</param>
+    public static MessageRejection? Of(
+        CatalogSnapshot catalog,
+        string app,
+        DeployedFunction? sender,
+        Message message
+    )
+    {
+        var target = message.Resolve(app);
+        foreach (
+            var next in (ReadOnlySpan<FunctionAddress?>)[message.Job?.Then, message.Job?.OnFailure]
+        )
+        {
+            if (next is { } address && Of(catalog, sender, address, 0) is { } refused)
+            {
+                return refused;
+            }
+        }
+
+        return Of(catalog, sender, target, message.Payload.Length, message.IsFromWorkflow);
+    }
+
+    private static MessageRejection? Of(
+        CatalogSnapshot catalog,
+        DeployedFunction? sender,
+        FunctionAddress target,
+        int payloadBytes,
+        bool isOfWorkflow = false
+    )
+    {
+        if (!catalog.TryFind(target.App, target.Function, out var found))
+        {
+            return new MessageRejection(
+                InvocationStatus.Failed,
+                $"The message cannot be sent, because function '{target}' is not deployed."
+            );
+        }
+
+        if (isOfWorkflow)
+        {
+            return found.Manifest is { Rpc: false, Messages: false }
+                ? new MessageRejection(
+                    InvocationStatus.PermissionDenied,
+                    $"Function '{target}' accepts neither calls nor messages, so workflows cannot call it."
+                )
+                : ValidateSize(found, target, payloadBytes);
+        }
+
+        if (sender is not null && !sender.Manifest.Sends.Contains(target))
+        {
+            return new MessageRejection(
+                InvocationStatus.PermissionDenied,
+                $"Function '{sender.Address}' cannot send messages to '{target}'. Add this address to "
+                    + "'sends' in the manifest of the sender."
+            );
+        }
+
+        if (sender is not null && !found.Manifest.Messages)
+        {
+            return new MessageRejection(
+                InvocationStatus.PermissionDenied,
+                $"Function '{target}' does not declare 'messages', so functions cannot send it messages."
+            );
+        }
+
+        return ValidateSize(found, target, payloadBytes);
+    }
+
+    private static MessageRejection? ValidateSize(
+        DeployedFunction found,
+        FunctionAddress target,
+        int payloadBytes
+    )
+    {
+        var bytesMax = Math.Min(MessageLimits.PayloadBytesMax, found.Manifest.Limits.Body);
+        return payloadBytes > bytesMax
+            ? new MessageRejection(
+                InvocationStatus.TooLarge,
+                $"A message for '{target}' has {payloadBytes} bytes; expected at most "
+                    + $"{bytesMax}."
+            )
+            : null;
+    }
+
+    public CommitResult ToResult() =>
+        CommitResult.Rejected(
+            Status == InvocationStatus.TooLarge
+                ? CommitRejection.TooLarge
+                : CommitRejection.NotDeliverable,
+            Reason
+        );
+}

@@ -1,6 +1,0 @@
-using Waverless.Invocations;
-
-namespace Waverless.Runtime.Managed;
-
-/// <summary>Converts the response value of a function to an invocation result.</summary>
-internal delegate InvocationResult AnswerWriter<in T>(FunctionContext context, T answer);

@@ -1,0 +1,103 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
+using Waverless.Invocations;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>Reads the response of a called function.</summary>
+internal static class CallResponse
+{
+    /// <summary>Deserializes the response from JSON.</summary>
+    /// <param name="caller">The calling function. Null if host code made the call.</param>
+    /// <param name="callee">The called function.</param>
+    /// <param name="result">Result of the call.</param>
+    /// <param name="type">Metadata of the type.</param>
+    /// <exception cref="InvocationRefusedException">
+    /// The call failed, or the response is not valid JSON for the type.
+    /// </exception>
+    public static T? Read<T>(
+        FunctionAddress? caller,
+        FunctionAddress callee,
+        in InvocationResult result,
+        JsonTypeInfo<T> type
+    )
+    {
+        ThrowIfFailed(caller, callee, result);
+        if (result.Body.IsEmpty)
+        {
+            return default;
+        }
+
+        try
+        {
+            return JsonSerializer.Deserialize(result.Body.Span, type);
+        }
+        catch (JsonException e)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.Failed,
+                $"The response of '{callee}'{DescribeCaller(caller)} cannot be read as JSON for "
+                    + $"{TypeText.Of(type.Type)}: {e.Message}"
+            );
+        }
+    }
+
+    /// <summary>
+    /// Throws if a call failed, or if the function responded with an HTTP status of 400 or higher.
+    /// </summary>
+    /// <exception cref="InvocationRefusedException">The call failed.</exception>
+    public static void ThrowIfFailed(
+        FunctionAddress? caller,
+        FunctionAddress callee,
+        in InvocationResult result
+    )
+    {
+        ThrowIfNotCompleted(caller, callee, result);
+        if (result.HttpStatus >= 400)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.Failed,
+                $"'{callee}' answered{(caller is { } by ? $" '{by}'" : "")} with status "
+                    + $"{result.HttpStatus}: {result.Text}"
+            );
+        }
+    }
+
+    /// <summary>Throws if a call failed.</summary>
+    /// <exception cref="InvocationRefusedException">The call failed.</exception>
+    public static void ThrowIfNotCompleted(
+        FunctionAddress? caller,
+        FunctionAddress callee,
+        in InvocationResult result
+    )
+    {
+        if (!result.IsCompleted)
+        {
+            throw new InvocationRefusedException(
+                caller is null ? result.Status : StatusOfCaller(result.Status),
+                $"The call to '{callee}'{(caller is { } by ? $" by '{by}'" : "")} failed with "
+                    + $"{result.Status}: {result.Error}"
+            );
+        }
+    }
+
+    private static string DescribeCaller(FunctionAddress? caller) =>
+        caller is { } by ? $" to '{by}'" : "";
+
+    // Pass on temporary failures, such as overload and timeouts, so that the request can be
+    // retried. Report all others as Failed: a status such as "function not found" would appear to
+    // describe the calling function.
+    private static InvocationStatus StatusOfCaller(InvocationStatus callee) =>
+        callee
+            is InvocationStatus.QueueFull
+                or InvocationStatus.Overloaded
+                or InvocationStatus.Unavailable
+                or InvocationStatus.TimedOut
+                or InvocationStatus.Cancelled
+                or InvocationStatus.StorageFull
+                or InvocationStatus.StorageFailed
+                or InvocationStatus.Deadlock
+            ? callee
+            : InvocationStatus.Failed;
+}

@@ -1,4 +1,0 @@
-namespace Waverless.Generators.Models;
-
-/// <summary>The address of a function and the place of its declaration.</summary>
-internal sealed record Declared(string Address, SourcePlace? Place);

@@ -1,0 +1,37 @@
+using Waverless.Generators.Models;
+
+namespace Waverless.Generators.Writing;
+
+/// <summary>Writes the extension method that adds all functions of an assembly.</summary>
+internal static class AddAllWriter
+{
+    public static string Write(IEnumerable<FunctionSet> sets, IEnumerable<ClientModel> clients)
+    {
+        var code = SetWriter
+            .Begin()
+            .Open("namespace Microsoft.Extensions.DependencyInjection")
+            .Line("/// <summary>Adds .NET functions that are declared with attributes.</summary>")
+            .MarkGenerated()
+            .Open("internal static class WaverlessGeneratedFunctions")
+            .Line(
+                "/// <summary>Adds all functions of this assembly's classes with [Functions].</summary>"
+            )
+            .Open(
+                $"public static {SetWriter.Builder} AddGeneratedFunctions(this {SetWriter.Builder} waverless)"
+            );
+        foreach (var set in sets.OrderBy(set => set.GeneratedType, StringComparer.Ordinal))
+        {
+            code.Line($"{set.GeneratedType}.Add{set.Name}(waverless);");
+        }
+
+        foreach (var client in clients.OrderBy(client => client.Type, StringComparer.Ordinal))
+        {
+            code.Line(
+                "global::Microsoft.Extensions.DependencyInjection.WaverlessBuilderExtensions"
+                    + $".AddFunctionClient(waverless, static caller => new {client.Type}(caller));"
+            );
+        }
+
+        return code.Line("return waverless;").Close().Close().Close().ToString();
+    }
+}

@@ -1,0 +1,82 @@
+using Waverless.Jobs;
+using Waverless.Views;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Lists, shows and cancels the jobs of all nodes for the management API.</summary>
+internal sealed class JobResponses(IJobs jobs)
+{
+    private const string Expected =
+        "app, function, state (waiting, running, retrying, succeeded, failed or cancelled), after, "
+        + "limit (1 to 1000)";
+
+    /// <summary>Returns a page of the jobs that match the query, newest first.</summary>
+    public async ValueTask<ViewResponse> ListAsync(ViewQuery query, CancellationToken ct)
+    {
+        if (!ListFilters.TryRead<JobQuery>(query, With, Expected, out var wanted, out var problem))
+        {
+            return ViewResponse.Error(ViewResponse.BadRequest, problem);
+        }
+
+        var page = await jobs.ListAsync(wanted, ct);
+        return ViewResponse.Of(json =>
+        {
+            json.WriteStartArray("jobs");
+            foreach (var job in page.Jobs)
+            {
+                json.WriteStartObject();
+                JobStatusJson.WriteMembers(json, job, withErrors: true, withResult: false);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+            if (page.Next is { } next)
+            {
+                json.WriteString("next", next);
+            }
+        });
+    }
+
+    /// <summary>Returns a job with its result.</summary>
+    public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
+        await jobs.FindAsync(id, ct) is { } job
+            ? ViewResponse.Of(json =>
+                JobStatusJson.WriteMembers(json, job, withErrors: true, withResult: true)
+            )
+            : Missing(id);
+
+    /// <summary>
+    /// Cancels a job. The response contains <c>cancelled: false</c> if the job had already ended.
+    /// </summary>
+    public async ValueTask<ViewResponse> CancelAsync(string id, CancellationToken ct)
+    {
+        var isCancelled = await jobs.CancelAsync(id, ct);
+        return isCancelled || await jobs.FindAsync(id, ct) is not null
+            ? ViewResponse.Of(json => json.WriteBoolean("cancelled", isCancelled))
+            : Missing(id);
+    }
+
+    public static ViewResponse Missing(string id) =>
+        ViewResponse.Error(
+            ViewResponse.NotFound,
+            $"There is no job '{id}', or its status is no longer kept."
+        );
+
+    private static JobQuery? With(JobQuery query, string name, string value) =>
+        name switch
+        {
+            "app" when value.Length > 0 => query with { App = value },
+            "function" when value.Length > 0 => query with { Function = value },
+            "state" when ListFilters.StateOf<JobState>(value, JobStatusJson.NameOf) is { } state =>
+                query with
+                {
+                    State = state,
+                },
+            "after" when JobId.IsKey(value) => query with { After = value },
+            "limit" when ListFilters.LimitOf(value, JobQuery.PageMax) is { } limit => query with
+            {
+                Limit = limit,
+            },
+            _ => null,
+        };
+}

@@ -1,0 +1,187 @@
+using Waverless.Nodes;
+using Waverless.Views;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Lists, shows and manages the workflows of all nodes for the management API.</summary>
+internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
+{
+    private const string Expected =
+        "app, function, state (running, needsAttention, succeeded, failed, cancelled or terminated), "
+        + "after, limit (1 to 1000)";
+
+    /// <summary>Returns a page of the workflows that match the query.</summary>
+    public async ValueTask<ViewResponse> ListAsync(ViewQuery query, CancellationToken ct)
+    {
+        if (
+            !ListFilters.TryRead<WorkflowQuery>(
+                query,
+                With,
+                Expected,
+                out var wanted,
+                out var problem
+            )
+        )
+        {
+            return ViewResponse.Error(ViewResponse.BadRequest, problem);
+        }
+
+        var page = await workflows.ListAsync(wanted, ct);
+        var shown = new List<Workflow>();
+        foreach (var workflow in page.Workflows)
+        {
+            shown.Add(await MaskErrorAsync(workflow, ct));
+        }
+
+        return ViewResponse.Of(json =>
+        {
+            json.WriteStartArray("workflows");
+            foreach (var workflow in shown)
+            {
+                json.WriteStartObject();
+                WorkflowStatusJson.WriteMembers(json, workflow);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+            json.WriteIfAny("next", page.Next);
+        });
+    }
+
+    /// <summary>Returns a workflow with its history and result.</summary>
+    public async ValueTask<ViewResponse> FindAsync(string function, string id, CancellationToken ct)
+    {
+        var workflow = await workflows.FindAsync(function, id, ct);
+        var steps = workflow is null ? null : await workflows.ReadHistoryAsync(function, id, ct);
+        if (steps is null)
+        {
+            return Missing(function, id);
+        }
+
+        var shown = WorkflowMask.Apply(node.Catalog, workflow!, steps);
+        return ViewResponse.Of(json =>
+        {
+            WorkflowStatusJson.WriteMembers(json, shown.Workflow);
+            WorkflowStatusJson.WriteHistory(json, shown.Steps, shown.Workflow.Result?.Body);
+        });
+    }
+
+    /// <summary>Starts a workflow and returns its id.</summary>
+    public async ValueTask<ViewResponse> StartAsync(
+        string function,
+        string? id,
+        ReadOnlyMemory<byte> input,
+        CancellationToken ct
+    )
+    {
+        var options = new WorkflowOptions { Id = id };
+        var started = await workflows.StartAsync(function, input, options, ct);
+        return ViewResponse.Of(json => json.WriteString("id", started));
+    }
+
+    /// <summary>
+    /// Changes a workflow. The response indicates whether the workflow could be changed.
+    /// </summary>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="change">The change. Returns false if it is not possible.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    public async ValueTask<ViewResponse> ChangeAsync(
+        string function,
+        string id,
+        Func<IWorkflows, ValueTask<bool>> change,
+        CancellationToken ct
+    )
+    {
+        var isChanged = await change(workflows);
+        return isChanged || await workflows.FindAsync(function, id, ct) is not null
+            ? ViewResponse.Of(json => json.WriteBoolean("accepted", isChanged))
+            : Missing(function, id);
+    }
+
+    /// <summary>Runs a workflow again with <see cref="IWorkflows.RetryAsync"/>.</summary>
+    public async ValueTask<ViewResponse> RetryAsync(
+        string function,
+        string id,
+        long? step,
+        ReadOnlyMemory<byte>? input,
+        CancellationToken ct
+    )
+    {
+        if (step is null && input is not null)
+        {
+            return ViewResponse.Error(
+                ViewResponse.BadRequest,
+                "A retry with new input needs a step to restart from; use step 0 for the beginning."
+            );
+        }
+
+        var isChanged = await workflows.RetryAsync(function, id, step, input, ct);
+        if (!isChanged && await workflows.FindAsync(function, id, ct) is null)
+        {
+            return Missing(function, id);
+        }
+
+        return isChanged || step is null
+            ? ViewResponse.Of(json => json.WriteBoolean("accepted", isChanged))
+            : ViewResponse.Error(
+                ViewResponse.BadRequest,
+                $"The workflow '{id}' has no step {step}; expected a number from its history, or 0."
+            );
+    }
+
+    /// <summary>
+    /// Masks sensitive values in the error of a listed workflow. The values are found in its history.
+    /// </summary>
+    private async ValueTask<Workflow> MaskErrorAsync(Workflow workflow, CancellationToken ct)
+    {
+        if (
+            workflow.Error is null
+            || WorkflowMask.FieldsOf(node.Catalog, workflow.Function) is null
+        )
+        {
+            return workflow;
+        }
+
+        var steps = await workflows.ReadHistoryAsync(workflow.Function.ToString(), workflow.Id, ct);
+        return steps is null
+            ? workflow with
+            {
+                Error = null,
+            }
+            : WorkflowMask.Apply(node.Catalog, workflow, steps).Workflow;
+    }
+
+    private static ViewResponse Missing(string function, string id) =>
+        ViewResponse.Error(
+            ViewResponse.NotFound,
+            $"There is no workflow '{id}' of '{function}', or its status is no longer kept."
+        );
+
+    private static WorkflowQuery? With(WorkflowQuery query, string name, string value) =>
+        name switch
+        {
+            "app" when value.Length > 0 => query with { App = value },
+            "function" when value.Split('/') is [{ Length: > 0 } app, { Length: > 0 } function] =>
+                query with
+                {
+                    App = app,
+                    Function = function,
+                },
+            "function" when value.Length > 0 => query with { Function = value },
+            "state"
+                when ListFilters.StateOf<WorkflowState>(value, WorkflowStatusJson.NameOf)
+                    is { } state => query with
+            {
+                State = state,
+            },
+            "after" when value.Length > 0 => query with { After = value },
+            "limit" when ListFilters.LimitOf(value, WorkflowQuery.PageMax) is { } limit =>
+                query with
+                {
+                    Limit = limit,
+                },
+            _ => null,
+        };
+}

@@ -1,0 +1,84 @@
+using System.Buffers.Binary;
+using Waverless.Apps;
+using Waverless.Kv;
+using Waverless.Storage.Keyspaces;
+
+namespace Waverless.Storage.Apply;
+
+/// <summary>Removes the values of a key from the change log.</summary>
+internal static class ValueHistory
+{
+    /// <summary>
+    /// Rewrites the change log records that contain values of a key, and adds them to a batch. The
+    /// rewritten records omit the values but still show when the key was written.
+    /// </summary>
+    public static void Remove(
+        IKeyspaceView keyspace,
+        PartitionKeys keys,
+        RecordBatch batch,
+        in CommitOperation forget
+    )
+    {
+        var changed = new ChangeRecord();
+        using var log = KeyspaceScan.OpenChangeLog(keyspace, keys, forget.Number);
+        while (log.MoveNext())
+        {
+            var number = BinaryPrimitives.ReadUInt64BigEndian(log.Key[PartitionKeys.PrefixBytes..]);
+            if (number > forget.Position.Revision)
+            {
+                return;
+            }
+
+            if (TryRemove(log.Value, forget.Key, changed))
+            {
+                batch.Put(log.Key, changed.Encoded);
+            }
+        }
+    }
+
+    private static bool TryRemove(
+        ReadOnlySpan<byte> record,
+        ReadOnlySpan<byte> key,
+        ChangeRecord changed
+    )
+    {
+        var isFound = false;
+        var changes = new ChangeRecordReader(record);
+        changed.Begin(changes.StoreTimeMs);
+        while (changes.MoveNext())
+        {
+            var isForgotten = changes.HasValue && MatchesKey(changes.Key, key);
+            isFound |= isForgotten;
+            if (changes.Kind == KvChangeKind.Delete)
+            {
+                changed.Delete(changes.Key);
+            }
+            else if (changes.Kind == KvChangeKind.Expire)
+            {
+                changed.Expire(changes.Key);
+            }
+            else if (changes.HasValue && !isForgotten)
+            {
+                changed.Set(changes.Key, changes.Value);
+            }
+            else
+            {
+                changed.SetWithoutValue(changes.Key);
+            }
+        }
+
+        if (!changes.Writer.IsEmpty)
+        {
+            changed.SetWriter(changes.Writer);
+        }
+
+        return isFound;
+    }
+
+    /// <summary>
+    /// Returns whether a changed key is the given key or one of its index entries. In older log
+    /// records, index entries can contain a copy of the key's value.
+    /// </summary>
+    private static bool MatchesKey(ReadOnlySpan<byte> changed, ReadOnlySpan<byte> key) =>
+        changed.SequenceEqual(key) || (IndexKeys.Contains(changed) && changed.EndsWith(key));
+}

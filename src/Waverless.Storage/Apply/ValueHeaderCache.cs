@@ -1,0 +1,81 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Waverless.Kv;
+
+namespace Waverless.Storage.Apply;
+
+/// <summary>
+/// Caches the headers of values that commits of a partition have recently checked. The cache always
+/// matches the store, because only commits change values. After a failed write, the cache is discarded
+/// together with the <see cref="PartitionState"/>. Not thread-safe.
+/// </summary>
+internal sealed class ValueHeaderCache
+{
+    /// <summary>
+    /// Maximum number of cached keys. Adding a key to a full cache clears the cache first.
+    /// </summary>
+    public const int KeysMax = 4_096;
+
+    private readonly Dictionary<byte[], OldValue?> _values = new(SpanKeyComparer.Instance);
+
+    /// <summary>Number of keys.</summary>
+    public int Count => _values.Count;
+
+    /// <summary>
+    /// Finds the cached header of a key's value. Returns false if the key is not cached. The header is
+    /// null if the key has no value.
+    /// </summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out OldValue? header) =>
+        _values.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out header);
+
+    /// <summary>Caches the header of a value that was read from the store.</summary>
+    public void Add(ReadOnlySpan<byte> key, OldValue? header)
+    {
+        if (_values.Count == KeysMax)
+        {
+            _values.Clear();
+        }
+
+        _values.GetAlternateLookup<ReadOnlySpan<byte>>()[key] = header;
+    }
+
+    /// <summary>
+    /// Updates the cache with the changes of an accepted commit. Call this method only after all
+    /// operations are applied, because the commit's events are computed from the old values.
+    /// </summary>
+    public void Apply(Commit commit, ulong revision)
+    {
+        if (_values.Count == 0 || commit.MutationCount == 0)
+        {
+            return;
+        }
+
+        var known = _values.GetAlternateLookup<ReadOnlySpan<byte>>();
+        var reader = commit.Read();
+        while (reader.TryRead(out var o))
+        {
+            if (!o.ChangesData)
+            {
+                continue;
+            }
+
+            ref var header = ref CollectionsMarshal.GetValueRefOrNullRef(known, o.Key);
+            if (Unsafe.IsNullRef(ref header))
+            {
+                continue;
+            }
+
+            if (o.Tag is CommitTag.Put or CommitTag.PutUntil)
+            {
+                var deadlineMs = o.Tag == CommitTag.Put ? 0 : o.DeadlineMs;
+                header = new OldValue(revision, deadlineMs, o.Value.Length);
+            }
+            else
+            {
+                // Remove the key from the cache, because the result of this operation depends on the
+                // previous value or the time.
+                known.Remove(o.Key);
+            }
+        }
+    }
+}
