@@ -130,8 +130,8 @@ internal sealed class IdleWait(TestSession session, Node node)
     }
 
     /// <summary>
-    /// Returns whether the node is idle. The node does not track application code that timers resume,
-    /// so this method first yields to let that code start.
+    /// Returns whether the node is idle. Yields first, so that application code resumed by a timer
+    /// can start. The node does not track that code.
     /// </summary>
     private async Task<bool> IsIdleAsync()
     {

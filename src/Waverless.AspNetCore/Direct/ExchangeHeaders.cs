@@ -14,8 +14,8 @@ internal static class ExchangeHeaders
     /// </summary>
     public const string Call = "Waverless-Call";
 
-    // Servers that convert headers to variables (CGI, WSGI) cannot distinguish this name from
-    // Waverless-Call.
+    // Removed from requests, so that a caller cannot forge the invocation id. CGI and WSGI servers
+    // treat this name as Waverless-Call.
     private const string CallLookalike = "Waverless_Call";
 
     private const string ForwardedFor = "X-Forwarded-For";

@@ -10,7 +10,8 @@ using Waverless.Maintenance;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Routes for integrity checks and backups of a node's store. One of each can run at a time.
+/// Routes for integrity checks and backups of a node's store. At most one check and one backup run at
+/// a time.
 /// </summary>
 internal sealed class MaintenanceRoutes(
     NodeAccess node,

@@ -45,7 +45,7 @@ internal static class CheckReport
         return read.RootElement.Clone();
     }
 
-    /// <summary>Adds a failed check for a node that does not answer.</summary>
+    /// <summary>Adds a failed check for a node that does not respond.</summary>
     private static void WriteUnresponsive(Utf8JsonWriter json, JsonElement node)
     {
         json.WriteStartObject();

@@ -4,7 +4,7 @@ using Waverless.Invocations;
 
 namespace Waverless.Cluster.Calls;
 
-/// <summary>Selects the node for the next attempt after a node did not answer a call.</summary>
+/// <summary>Selects the node for the next attempt after a node did not respond to a call.</summary>
 internal sealed class CallRetry(NodePicker picker, DeployedFunction function, CallRoute route)
 {
     private ImmutableArray<NodeId> _tried = [];
@@ -14,7 +14,7 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
     /// <summary>
     /// Selects the node for the next attempt. Nodes that have not been tried are preferred.
     /// </summary>
-    /// <param name="failed">The node that did not answer.</param>
+    /// <param name="failed">The node that did not respond.</param>
     /// <param name="again">The node that would be selected for a new call.</param>
     public CallPlace SelectNext(NodeId failed, CallPlace again)
     {

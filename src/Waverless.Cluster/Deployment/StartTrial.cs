@@ -11,8 +11,8 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has reported the result of this trial start. Reports from earlier
-    /// deployments are ignored, because those deployments may have skipped the trial.
+    /// Whether this node has reported the result of the trial start. Until then, the deployment
+    /// ignores this node's stored report, which may come from a deployment without a trial.
     /// </summary>
     public bool IsOver
     {

@@ -142,9 +142,9 @@ internal sealed class ShardRelease(LeaseParts parts)
             parts.Owners.Close(shard);
         }
 
-        // Unload the events and deadlines, then fence the shards so that they reject commits. The
-        // metadata shard cannot be fenced, but it rejects commits once the database records its new
-        // owner.
+        // Remove the events and deadlines from memory. Then fence the shards, which makes them reject
+        // commits. The metadata shard cannot be fenced, but it rejects commits once the database
+        // records its new owner.
         Drop(partitions);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {

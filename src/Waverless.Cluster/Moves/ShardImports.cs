@@ -95,7 +95,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     private bool IsIdle(ShardImport import) =>
         parts.Time.GetElapsedTime(import.LastActivity) > MoveLimits.ImportIdleTimeout;
 
-    /// <summary>Waits for the exclusive right to start or discard imports.</summary>
+    /// <summary>Acquires the lock that is needed to start or discard imports.</summary>
     private async Task AcquireLockAsync(CancellationToken ct)
     {
         while (Interlocked.Exchange(ref _isBeginning, 1) != 0)

@@ -8,7 +8,8 @@ internal interface IThreadWork
 }
 
 /// <summary>
-/// Provides threads for synchronous guests, because the core library creates no threads itself.
+/// Provides threads for functions that run synchronously (guests), because the core library creates
+/// no threads itself.
 /// </summary>
 /// <remarks>
 /// Guest threads have large stacks. Both their total number and the number that run at once are
@@ -17,7 +18,8 @@ internal interface IThreadWork
 internal interface IGuestThreads
 {
     /// <summary>
-    /// Number of processor permits, which is the number of guests that can run at once.
+    /// Maximum number of guests that run at once. Each running guest thread holds one of these
+    /// processor permits.
     /// </summary>
     int Slots => 1;
 
@@ -60,8 +62,8 @@ internal interface IGuestThreads
     void EndWait();
 
     /// <summary>
-    /// Passes the processor permit of the current guest thread to another thread that waits for
-    /// one. Returns when the current thread has a permit again.
+    /// Lets a waiting guest thread run by giving it the current thread's processor permit. Returns
+    /// when the current thread has a permit again.
     /// </summary>
     void Yield() { }
 }

@@ -6,7 +6,7 @@ namespace Waverless.Locks;
 /// An invocation that waits for a lock. The invocation and the lock can be on different nodes.
 /// </summary>
 /// <param name="BootId">Boot id of the node that manages the lock.</param>
-/// <param name="Number">Number of the wait on that node.</param>
+/// <param name="Number">Number of the lock request on that node.</param>
 /// <param name="Key">Key of the lock.</param>
 /// <param name="Chain">
 /// The waiting invocation, followed by the invocations that wait for it.

@@ -71,7 +71,8 @@ internal sealed record NodeParts
     public Func<ProcessLoad>? ProcessLoad { get; init; }
 
     /// <summary>
-    /// Opens the node if it is used before its host has started. Null if only the host opens the node.
+    /// Initializes the node if it is used before its host has started. Null if only the host
+    /// initializes the node.
     /// </summary>
     public Func<Task>? OpenOnDemand { get; init; }
 

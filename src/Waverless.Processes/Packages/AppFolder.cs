@@ -10,7 +10,7 @@ namespace Waverless.Processes.Packages;
 internal sealed class AppFolder(string root)
 {
     /// <summary>
-    /// Name prefix of the folders whose files speed up process starts. These folders are siblings of
+    /// Name prefix of the folders with files that speed up process starts. These folders are next to
     /// an app's version folders.
     /// </summary>
     public const string StartsPrefix = "starts-";

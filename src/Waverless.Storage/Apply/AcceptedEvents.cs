@@ -14,8 +14,8 @@ namespace Waverless.Storage.Apply;
 internal sealed class AcceptedEvents
 {
     /// <summary>
-    /// Minimum number of recent events that are recorded for each source partition. An event may be
-    /// overtaken by at most this many later events.
+    /// Minimum number of recent events that are recorded for each source partition. An event that
+    /// arrives after more than this many later events may be mistaken for a duplicate.
     /// </summary>
     public const int KeptPerSource = 1024;
 
@@ -84,9 +84,8 @@ internal sealed class AcceptedEvents
     }
 
     /// <summary>
-    /// Deletes the older half of the records of events accepted from one source partition. The
-    /// position of the newest deleted record is stored instead. Events at or before that position are
-    /// treated as already accepted.
+    /// Deletes the older half of the event positions recorded for one source partition. The newest
+    /// deleted position becomes the floor: all events up to the floor count as accepted.
     /// </summary>
     private static void Prune(
         RecordBatch batch,

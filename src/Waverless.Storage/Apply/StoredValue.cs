@@ -16,7 +16,8 @@ internal static class StoredValue
     private const byte HasDeadline = 1;
 
     /// <summary>
-    /// Returns the header length in bytes of a value with the given deadline (0 if none).
+    /// Returns the length of a value's header in bytes. A deadline of 0 means that the value does not
+    /// expire.
     /// </summary>
     public static int HeaderBytes(long deadlineMs) =>
         deadlineMs == 0 ? PlainHeaderBytes : HeaderBytesMax;

@@ -14,8 +14,8 @@ internal sealed record BackupManifest
     public required uint StoreFormat { get; init; }
 
     /// <summary>
-    /// Incarnation number of the backed-up store. It increases with each store that a node creates or
-    /// restores.
+    /// Incarnation of the backed-up store: a number that increases each time a node creates or
+    /// restores a store.
     /// </summary>
     public required uint Incarnation { get; init; }
 

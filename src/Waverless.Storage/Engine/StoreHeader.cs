@@ -26,9 +26,8 @@ internal static class StoreHeader
     private const int IdBytes = 16;
 
     /// <summary>
-    /// Reads the identity of a store, or creates the store. A store of an older format is upgraded
-    /// to this version's format, so that older versions refuse to open it. A store without an id
-    /// gets one.
+    /// Reads the identity of a store, or creates the store. Upgrades an older format, so that older
+    /// releases can no longer open the store. Assigns an id if the store has none.
     /// </summary>
     /// <param name="keyspace">Keyspace that contains the header.</param>
     /// <param name="place">Name of the store in errors.</param>

@@ -17,7 +17,7 @@ internal sealed class LogScan
     public IReadOnlyList<string> Files { get; }
 
     /// <summary>
-    /// Sequence number of the last change that a replay reaches. 0 if the log is empty.
+    /// Sequence number of the last change that recovery can replay. 0 if the log is empty.
     /// </summary>
     public ulong Last { get; private set; }
 
@@ -26,7 +26,7 @@ internal sealed class LogScan
     /// </summary>
     public ulong Highest { get; private set; }
 
-    /// <summary>File with the first damage that stops a replay. Null if there is none.</summary>
+    /// <summary>First log file with damage that stops recovery. Null if there is none.</summary>
     public string? DamagedFile { get; private set; }
 
     /// <summary>Offset of the first damage in <see cref="DamagedFile"/>.</summary>

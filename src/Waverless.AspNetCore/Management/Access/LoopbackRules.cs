@@ -25,7 +25,7 @@ internal static class LoopbackRules
         "CF-Connecting-IP",
     ];
 
-    /// <summary>Returns the reason to refuse a request. Null if the request is allowed.</summary>
+    /// <summary>Returns an error if a request comes from another site, otherwise null.</summary>
     public static Problem? FindProblem(HttpRequest request)
     {
         var site = request.Headers["Sec-Fetch-Site"].ToString();
@@ -72,7 +72,7 @@ internal static class LoopbackRules
     }
 
     /// <summary>
-    /// Returns the error for a request that is refused because the host has no API key configured.
+    /// Returns the error for a request that is rejected because the host has no API key.
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="what">Name of the feature that is not served, for the message.</param>

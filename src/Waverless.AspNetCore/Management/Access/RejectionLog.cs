@@ -4,14 +4,14 @@ using Microsoft.Extensions.Logging;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Logs a limited number of refused requests per minute, so that a client cannot flood the log.
+/// Logs a limited number of rejected requests per minute, so that a client cannot flood the log.
 /// Thread-safe.
 /// </summary>
 internal sealed class RejectionLog(ILogger logger, TimeProvider time)
 {
     /// <summary>
-    /// Maximum number of refused requests logged per minute. One more entry states that further
-    /// requests were refused.
+    /// Maximum number of rejected requests logged per minute. One more entry states that further
+    /// requests were rejected.
     /// </summary>
     public const int PerMinuteMax = 20;
 

@@ -78,7 +78,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     /// <c>asOf</c>. If the parameter is missing, responds with the current value.
     /// </summary>
     /// <param name="context">The request.</param>
-    /// <param name="place">The key.</param>
+    /// <param name="place">The key and its partition.</param>
     /// <param name="answerNow">
     /// Responds with the current value. Called if the requested value is not in the change log but is
     /// still the key's current value.

@@ -33,7 +33,8 @@ internal sealed class UsageMeter(IUsageSource source, TimeProvider time)
             (last, seen) = (now, at);
         }
 
-        // There may be no second sample, because an overloaded node does not report its usage.
+        // There is no second sample if reading the first one took the whole period, for example
+        // because a node is overloaded.
         return seen > 0 ? new UsageSum(last.CpuSeconds - first.CpuSeconds, gigabyteSeconds) : null;
     }
 }

@@ -4,8 +4,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// The properties that a node announces about itself. Each change increments the node's incarnation
-/// number.
+/// The properties that a node announces about itself. Each change increments the node's incarnation,
+/// the number that orders its membership updates.
 /// </summary>
 /// <param name="Address">The address on which the node listens for other nodes.</param>
 /// <param name="Roles">The roles of the node.</param>

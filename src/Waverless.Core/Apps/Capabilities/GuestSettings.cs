@@ -9,8 +9,8 @@ internal static class GuestSettings
     /// <param name="package">Package of the app.</param>
     /// <param name="traits">Traits of the runtime that runs the app.</param>
     /// <param name="warn">
-    /// Receives a warning for each ineffective setting if <see cref="AppPackage.IsRestored"/> is
-    /// true. Otherwise, such settings cause the app to be rejected.
+    /// Receives a warning for each setting that has no effect. Called only if
+    /// <see cref="AppPackage.IsRestored"/> is true. Other packages with such settings are rejected.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// The app uses unsupported settings. The exception gives a reason for each one.

@@ -97,7 +97,7 @@ internal sealed class DeployedApp
     public int Active => Math.Max(0, Volatile.Read(ref _references) - 1);
 
     /// <summary>
-    /// Numbers of the app's invocations that hold a concurrency slot and that are waiting for a slot.
+    /// Number of invocations that hold a concurrency slot, and number that are waiting for a slot.
     /// </summary>
     public (int Active, int Waiting) Admitted
     {

@@ -15,7 +15,7 @@ internal sealed class PartitionLayout
 
     /// <param name="count">Number of partitions.</param>
     /// <param name="rules">
-    /// Rules that each name a key pattern and the placeholder whose value selects the partition.
+    /// Partition rules. Each rule names a key pattern and the placeholder that selects the partition.
     /// </param>
     public PartitionLayout(int count, IEnumerable<PartitionRule> rules)
     {

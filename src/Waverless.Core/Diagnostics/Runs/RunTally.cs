@@ -8,8 +8,8 @@ namespace Waverless.Diagnostics.Runs;
 /// </summary>
 internal sealed class RunTally
 {
-    // The counters are never reset and may wrap around. Instead of resetting them, AddTo saves their
-    // values in the "taken" fields if take is true. Later calls report the difference.
+    // The counters are never reset and may wrap around. AddTo reports the difference between each
+    // counter and its "taken" field, which holds the value from the last call with take: true.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;

@@ -71,8 +71,8 @@ internal sealed class CascadeRegistry(
     }
 
     /// <summary>
-    /// Returns whether a caller may be waiting for a cascade. A cascade that began on another node
-    /// counts as awaited unless its id is 0.
+    /// Returns whether a caller may be waiting for a cascade. Callers on other nodes are assumed to
+    /// be waiting, unless the cascade's id is 0.
     /// </summary>
     public bool IsAwaited(in CascadeRef cascade) => IsRemote(cascade) || Find(cascade) is not null;
 

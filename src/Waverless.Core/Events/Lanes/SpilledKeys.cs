@@ -40,8 +40,8 @@ internal sealed class SpilledKeys
     public void RequestLoad(in KvKey key) => _pendingLoads.Enqueue(key);
 
     /// <summary>
-    /// Starts to load events from disk for the next key that was passed to <see cref="RequestLoad"/>. Each
-    /// read returns events of one priority.
+    /// Starts to load events from disk for the next key queued by <see cref="RequestLoad"/>. Each
+    /// read covers events of one priority.
     /// </summary>
     public SpilledKeyRead BeginRead(LaneFrontier frontier)
     {

@@ -12,8 +12,8 @@ namespace Waverless.Events;
 internal sealed class ValuePrefetchPolicy
 {
     /// <summary>
-    /// Number of consecutive prefetched values that the function can leave unread. After that, only
-    /// one in <see cref="ProbeEvery"/> events includes its key's value.
+    /// Number of consecutive unread values after which prefetching is reduced to one in
+    /// <see cref="ProbeEvery"/> events.
     /// </summary>
     public const int UnreadMax = 8;
 
@@ -29,6 +29,6 @@ internal sealed class ValuePrefetchPolicy
     /// <summary>Returns whether the next event should include its value.</summary>
     public bool ShouldPrefetch() => _unread < UnreadMax || ++_skipped % ProbeEvery == 0;
 
-    /// <summary>Records whether the function read a value that was sent.</summary>
+    /// <summary>Records whether the function read a prefetched value.</summary>
     public void RecordUsage(bool wasOfUse) => _unread = wasOfUse ? 0 : _unread + 1;
 }

@@ -23,8 +23,8 @@ internal sealed class PageSearch(HistoryFilter filter) : IHistorySearch
     public bool MayBeIn(HistoryRange range) =>
         range.NewestMicros >= OldestMicros && range.OldestMicros <= filter.After.EndedMicros;
 
-    // Skip tiered compilation, which would optimize this method too late. Even the first search calls
-    // the method for every record.
+    // Optimize this method immediately, because even the first search calls it for every record.
+    // Tiered compilation would optimize it too late.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool Visit(ReadOnlySpan<byte> record)
     {

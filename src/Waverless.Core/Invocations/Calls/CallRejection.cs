@@ -3,7 +3,7 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
-/// <summary>Creates the results of calls that are refused before they start.</summary>
+/// <summary>Creates the results of calls that are rejected before they start.</summary>
 internal static class CallRejection
 {
     public static InvocationResult NotFound(CatalogSnapshot snapshot, FunctionAddress address) =>

@@ -332,7 +332,8 @@ internal sealed class FunctionRunner
     /// Waits for an invocation to end, and retries the function after a commit conflict.
     /// </summary>
     /// <remarks>
-    /// Do not split this method. A second async method would cost as much time as a fast function.
+    /// Do not split this method: a second async method would add as much time as a fast function
+    /// takes to run.
     /// </remarks>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<FunctionOutcome> EndLaterAsync(

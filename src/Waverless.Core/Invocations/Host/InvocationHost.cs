@@ -35,7 +35,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     private TraceRef _trace;
     private Activity? _activity;
 
-    // Tracing activity that is made current while a log line is written, if the thread has none.
+    // Tracing activity for log lines that are written on a thread without a current activity.
     private Activity? _ambientActivity;
 
     public FunctionRunner Runner => runner;

@@ -31,9 +31,7 @@ internal sealed class InvocationListeners(
     public InvocationFault FaultOf(Invocation call) =>
         observer?.FaultOf(call) ?? InvocationFault.None;
 
-    /// <summary>
-    /// Records a call that was refused before it started. Returns the given result.
-    /// </summary>
+    /// <summary>Records a call that was rejected before it started. Returns the given result.</summary>
     public InvocationResult Rejected(DeployedFunction function, in InvocationResult answer)
     {
         metrics.Rejected(function, answer.Status);
@@ -84,7 +82,8 @@ internal sealed class InvocationListeners(
 
         if (end.IsConflict)
         {
-            // The function runs again. Statistics and history count only the last run.
+            // The function runs again after a commit conflict. Statistics and history count only the
+            // last run.
             return;
         }
 

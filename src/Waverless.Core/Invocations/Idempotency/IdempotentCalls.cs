@@ -90,8 +90,8 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
             var result = await run(call);
 
-            // A call with the same idempotency key may have committed first, on another node or before a
-            // restart.
+            // After a conflict, check for a stored result again. A call with the same idempotency key
+            // may have committed first, on another node or before a restart.
             return result.Status == InvocationStatus.Conflict
                 ? await FindAsync(function, call) ?? result
                 : result;
@@ -139,7 +139,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             : answer.ToResult();
     }
 
-    /// <summary>Reads a record of the system area. Null if it does not exist.</summary>
+    /// <summary>Reads a key in the partition's system area. Null if the key does not exist.</summary>
     private async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(PartitionId home, byte[] key)
     {
         var into = new ArrayBufferWriter<byte>();

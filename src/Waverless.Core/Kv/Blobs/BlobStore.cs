@@ -20,7 +20,7 @@ internal sealed class BlobStore(
 
     private readonly Lock _randomGate = new();
 
-    /// <summary>Clock with which a blob writer measures the time since its last commit.</summary>
+    /// <summary>Clock that blob writers use to measure the time since their last commit.</summary>
     public TimeProvider Time => time;
 
     /// <summary>Maximum size of a blob in bytes.</summary>

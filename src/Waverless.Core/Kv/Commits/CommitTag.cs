@@ -150,8 +150,8 @@ public enum EventCondition : byte
     KeyExpired = 4,
 
     /// <summary>
-    /// Stores the event only if the target partition has no idempotency record for it. The store then
-    /// creates the record with an expiry time.
+    /// The event is stored only if the target partition has no idempotency record for the event. The
+    /// store then creates such a record, with an expiry time.
     /// </summary>
     RecordWasAbsent = 5,
 }

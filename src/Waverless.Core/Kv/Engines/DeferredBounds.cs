@@ -7,7 +7,8 @@ internal sealed record DeferredBounds
     public const long MessagesMaxDefault = 1_000_000;
 
     /// <summary>
-    /// Factor by which triggered functions can exceed the limits. Host code cannot exceed them.
+    /// Factor by which triggered functions can exceed the limits for timers and delayed messages.
+    /// Host code cannot exceed these limits.
     /// </summary>
     public const int ReserveFactor = 10;
 

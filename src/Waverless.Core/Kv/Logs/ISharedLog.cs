@@ -104,11 +104,11 @@ internal enum LogOutcome
     HistoryLost,
 }
 
-/// <summary>A partition in the shared log, as its owner has opened it.</summary>
+/// <summary>State of a partition's log at the time when its owner opened or read it.</summary>
 /// <param name="Partition">Id of the partition.</param>
 /// <param name="Id">Number of the partition in the database.</param>
 /// <param name="Epoch">Counter that increases whenever the partition's owner changes.</param>
-/// <param name="Incarnation">Incarnation of the partition's revisions.</param>
+/// <param name="Incarnation">Identifies the history of the data. A restore starts a new one.</param>
 /// <param name="Revision">Revision of the newest entry.</param>
 internal sealed record LogHead(
     PartitionId Partition,
@@ -119,7 +119,7 @@ internal sealed record LogHead(
 );
 
 /// <summary>First entry of a partition's log.</summary>
-/// <param name="Incarnation">Incarnation of the partition's revisions.</param>
+/// <param name="Incarnation">Identifies the history of the data. A restore starts a new one.</param>
 /// <param name="Revision">Revision of the entry.</param>
 /// <param name="Records">Records of the entry.</param>
 internal readonly record struct LogStart(

@@ -91,8 +91,8 @@ internal sealed class ClockCorrection(
     }
 
     /// <summary>
-    /// Returns the first occurrence, not earlier than <paramref name="next"/>, for which the timer
-    /// fired while the clock was ahead.
+    /// Returns the first occurrence that fired while the clock was ahead. Occurrences before
+    /// <paramref name="next"/> are ignored.
     /// </summary>
     private long FirstFired(TimerRecord timer, TimerSchedule schedule, long next)
     {

@@ -178,8 +178,8 @@ internal sealed partial class WorkflowTurn
     /// that step.
     /// </summary>
     /// <returns>
-    /// The inputs to deliver, followed by <paramref name="waiting"/>. The inputs are the removed
-    /// events and any removed outcomes of the remaining steps.
+    /// The inputs to deliver to the workflow: first the removed events and the removed outcomes of
+    /// steps that are kept, then <paramref name="waiting"/>.
     /// </returns>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
