@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Waverless.Generators;
 
-/// <summary>An error or a warning and its place in the source.</summary>
+/// <summary>An error or a warning with its location in the source code.</summary>
 internal sealed record Finding(
     DiagnosticDescriptor Descriptor,
     LocationData? LocationData,

@@ -36,8 +36,8 @@ internal sealed class NodeStart(
     {
         lock (_lock)
         {
-            // Open the node on another thread, because this thread holds _lock and may belong to a
-            // caller that only reads a key.
+            // Open the node on the thread pool, so that the startup code does not run under _lock or
+            // on the thread of a caller that only reads a key.
             return _opening ??= Task.Run(() => OpenOnceAsync(ct), CancellationToken.None);
         }
     }

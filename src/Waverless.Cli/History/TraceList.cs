@@ -5,7 +5,7 @@ using Waverless.Cli.Terminals;
 
 namespace Waverless.Cli.History;
 
-/// <summary>Lists the latest traces that occur in a list of invocations.</summary>
+/// <summary>Groups invocations by trace and creates a table with one row per trace.</summary>
 internal static class TraceList
 {
     public static TextTable Of(JsonElement answer)

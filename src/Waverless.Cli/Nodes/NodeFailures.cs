@@ -8,7 +8,7 @@ internal static class NodeFailures
 {
     private const string Problem = "application/problem+json";
 
-    /// <summary>Returns the exception for a node that did not answer.</summary>
+    /// <summary>Returns the exception for a node that did not respond.</summary>
     public static ToolException Unreachable(Uri url, Exception why) =>
         new(
             ExitCode.Unreachable,

@@ -89,7 +89,7 @@ internal sealed class NodePicker(
         return nodes[Math.Max(0, Straw2.Pick(request.Hash, straws))].Id;
     }
 
-    /// <summary>Returns whether the app names a scheduler for its functions.</summary>
+    /// <summary>Returns whether the function's app specifies its own scheduler.</summary>
     public bool HasOwnScheduler(DeployedFunction function) =>
         schedulers is not null && function.App.Manifest.Scheduler is not null;
 

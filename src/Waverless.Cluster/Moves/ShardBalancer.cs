@@ -107,8 +107,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
     }
 
     /// <summary>
-    /// Asks a node to move shards to another node. Returns the number of these shards that are
-    /// moving.
+    /// Asks a node to move shards to another node. Returns how many of the shards are now moving.
     /// </summary>
     private async Task<int> RequestMoveAsync(NodeId from, NodeId to, List<int> shards)
     {

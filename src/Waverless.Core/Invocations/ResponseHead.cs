@@ -11,7 +11,9 @@ internal sealed record ResponseHead(
     ImmutableArray<KeyValuePair<string, string>> Headers
 )
 {
-    /// <summary>Blob that is the body of the response. Null if the result contains the body.</summary>
+    /// <summary>
+    /// Blob that is sent as the response body. Null if the body is part of the invocation's result.
+    /// </summary>
     public BlobBody? Blob =>
         RequestValues.Find(Headers, BlobBody.Header) is { } blob ? BlobBody.Decode(blob) : null;
 

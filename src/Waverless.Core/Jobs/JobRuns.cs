@@ -20,7 +20,10 @@ internal sealed class JobRuns(
     bool isShared
 )
 {
-    /// <summary>Time before a status is read for the second time.</summary>
+    /// <summary>
+    /// Delay before the first repeated read while waiting for a job's status. Later delays double, up
+    /// to a maximum.
+    /// </summary>
     public static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<JobId, JobRun> _runs = new();
@@ -97,7 +100,8 @@ internal sealed class JobRuns(
                 pause = pause * 2 < longestPause ? pause * 2 : longestPause
             )
             {
-                // Only changes on this node are signalled, so the status is also polled.
+                // The task completes only for changes that are made on this node, so the loop also
+                // polls the status.
                 var changed = _changes.GetOrAdd(id, static _ => new TaskCompletionSource()).Task;
                 var status = await read();
                 if (status is null || hasEnded(status))
@@ -110,8 +114,8 @@ internal sealed class JobRuns(
         }
         finally
         {
-            // Removes the entry from _changes. Other callers that wait for the same id read the status
-            // and wait again.
+            // Remove the id from _changes. Other callers that wait for the same id then read the
+            // status and wait again.
             NotifyChanged(id);
         }
     }

@@ -64,8 +64,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Runs <paramref name="deploy"/>, which deploys the node's initial apps, and then ends the startup
-    /// phase of this check.
+    /// Runs <paramref name="deploy"/>, which deploys the node's initial apps. Until it completes,
+    /// only this node's own data is checked.
     /// </summary>
     public async Task StartAsync(Func<Task> deploy)
     {
@@ -126,8 +126,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the partition layout of the stored data of an undeployed app. Returns null if the
-    /// layout is unknown.
+    /// Returns the partition layout of the data that the store holds for an app that is not deployed.
+    /// Null if the layout is unknown.
     /// </summary>
     private PartitionLayout? FindStoredLayout(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)
@@ -241,10 +241,13 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the key patterns that an app version uses. The layout check ignores all other keys.
-    /// Those keys stay in the store and are readable again once the original partition settings are
-    /// restored.
+    /// Returns the key patterns that an app version uses. The layout check ignores keys that match
+    /// none of these patterns.
     /// </summary>
+    /// <remarks>
+    /// Ignored keys stay in the store. They are readable again once the original partition settings
+    /// are restored.
+    /// </remarks>
     private static List<KeyPattern> UsedKeys(AppManifest manifest) =>
         [
             .. manifest

@@ -46,8 +46,8 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
             }
         }
 
-        // Give up the exclusive right to commit to the partition before the call. The called function
-        // may be atomic too, and could otherwise not commit.
+        // Let other atomic functions commit to the partition during the call. Otherwise a called
+        // function that is atomic could not commit.
         turn?.Dispose();
         var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
         var result = await runner.Invoker.CallAsync(

@@ -19,7 +19,7 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     // Created with the first lock, because most invocations use none.
     private Dictionary<int, LockHolder>? _held;
 
-    // Locks that an atomic function has released before its writes were committed.
+    // Locks that an atomic function has unlocked. They stay held until its writes are committed.
     private List<LockHolder>? _unlocked;
     private int _lastId;
     private bool _isAtomic;
@@ -171,9 +171,12 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
 
     /// <summary>
     /// Reacquires a lock that the function has unlocked but that stays held until the commit. Returns
-    /// null if there is no such lock. A read lock cannot be upgraded: a write request releases it and
-    /// returns null.
+    /// null if there is no such lock.
     /// </summary>
+    /// <remarks>
+    /// A read lock cannot be upgraded. If write access is requested, this method releases the read
+    /// lock and returns null.
+    /// </remarks>
     private LockHolder? Reacquire(LockName name, LockMode mode)
     {
         LockHolder? holder;
@@ -204,8 +207,8 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         CancellationToken ct
     )
     {
-        // Give up the exclusive right to commit to the partition before waiting. The lock's holder
-        // may need to commit before it releases the lock.
+        // Let other atomic functions commit to the partition during the wait. The lock's holder may
+        // need to commit before it releases the lock.
         turn?.Dispose();
         using var bound = WaitCancellation.Of(waiter.Deadline, runner.Time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, runner.Locks);

@@ -1,6 +1,8 @@
 namespace Waverless.Transactions;
 
-/// <summary>State of a key that must be unchanged when a run commits.</summary>
+/// <summary>
+/// The state of a key that a transaction has read. The commit requires this state to be unchanged.
+/// </summary>
 /// <param name="Kind">Kind of the state.</param>
 /// <param name="Revision">Revision number of the value. 0 if the revision does not matter.</param>
 internal readonly record struct ReadMark(ReadKind Kind, ulong Revision)

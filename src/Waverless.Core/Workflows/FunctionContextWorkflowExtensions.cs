@@ -119,8 +119,8 @@ public static class FunctionContextWorkflowExtensions
         var batch = new KvBatch();
         if (message.Options.Delay > TimeSpan.Zero)
         {
-            // The start is delayed, but a workflow needs a status to receive events and
-            // cancellations. Send an additional message that creates the status immediately.
+            // A workflow can receive events and cancellations only if it has a status record. The
+            // start is delayed, so send an additional message that creates the record immediately.
             var announce = new WorkflowInput(WorkflowInputKind.Announce);
             batch.Add(
                 message with

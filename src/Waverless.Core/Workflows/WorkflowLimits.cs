@@ -42,7 +42,7 @@ internal static class WorkflowLimits
     public const int CallInputBytesMax = 4 * 1024;
 
     /// <summary>
-    /// Number of messages that a workflow collects in one commit. Further steps go into the next commit.
+    /// Number of messages that a workflow collects in one commit before it starts a new commit.
     /// </summary>
     public const int MessagesPerCommit = MessageLimits.MessagesMax / 2;
 
@@ -56,7 +56,7 @@ internal static class WorkflowLimits
     /// </summary>
     public const int BytesPerCommit = 4 * 1024 * 1024;
 
-    /// <summary>Maximum number of workflows that one request reads from a partition.</summary>
+    /// <summary>Maximum number of workflows that one list request scans in a partition.</summary>
     public const int ScannedMax = 1_000;
 
     /// <summary>

@@ -72,8 +72,8 @@ internal sealed class AppFiles(Func<string> folder)
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     /// <summary>
-    /// Returns the reason why a file cannot be written, or null. Paths in packages contain no
-    /// <c>..</c> segments.
+    /// Returns the reason why a file cannot be written. Null if there is none. The method does not
+    /// check for <c>..</c> segments, because package paths contain none.
     /// </summary>
     private static string? ValidatePath(string root, string path)
     {

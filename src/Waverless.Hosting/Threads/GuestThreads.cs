@@ -272,8 +272,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
             }
         }
 
-        // Either it is not the turn of queued work, or no thread is available to run that work. Let a
-        // thread that has yielded continue instead.
+        // No thread was woken or started for queued work, so give the permit to a thread that has
+        // yielded.
         if (TryTakeYielding(out var yielding))
         {
             _active++;
@@ -294,8 +294,8 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Returns true if queued work runs next, or false if it is the turn of a yielding thread or no
-    /// work is queued. Does not change the turn, so repeated calls are safe.
+    /// Returns whether queued work runs next. False if no work is queued or a yielding thread is
+    /// next. Has no side effects.
     /// </summary>
     private bool IsNewWorkNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_wasWorkLast);

@@ -79,7 +79,7 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
     }
 
     /// <summary>
-    /// Compares the clocks of the nodes, which were all read at about the same time.
+    /// Compares the times that the nodes reported. All nodes were queried at about the same time.
     /// </summary>
     private static Finding CheckClocks(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
     {

@@ -8,7 +8,7 @@ namespace Waverless.Hosting.Views;
 
 /// <summary>
 /// View <c>logs</c>: the latest log entries, oldest first. To follow the log, a client passes the
-/// <c>position</c> of the previous answer as <c>since</c> and receives the entries after it.
+/// <c>position</c> of the previous response as <c>since</c> and receives the entries after it.
 /// <c>since</c> can also be a time.
 /// </summary>
 internal sealed class LogsView(Node node, LogRing ring) : INodeView

@@ -13,16 +13,16 @@ namespace Waverless.Processes.Checkpoints;
 internal sealed class StartFileProvider : IAsyncDisposable
 {
     /// <summary>
-    /// Interval between checks for a completed call. Also the initial delay between attempts to
-    /// download the cache files that another node has created.
+    /// Interval between checks whether a process has completed a call. Also the initial delay between
+    /// attempts to download the cache files from another node.
     /// </summary>
     private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Maximum number of checks for a completed call. After the last check, the cache files are
-    /// created anyway, unless <see cref="IStartFiles.IsWrittenOnExit"/> is true.
+    /// Maximum number of times to check whether a process has completed a call. After the last check,
+    /// the cache files are created anyway, unless <see cref="IStartFiles.IsWrittenOnExit"/> is true.
     /// </summary>
     private const int ChecksMax = 10;
 
@@ -89,8 +89,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits until a process has warmed up or exited, so that files that speed up later starts can be
-    /// created from its run.
+    /// Waits until a process has warmed up or exited. The cache files for later starts can then be
+    /// created from the data that the process has recorded.
     /// </summary>
     private async Task WaitForWarmupAsync(ProcessInstance instance)
     {
@@ -136,8 +136,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _checkInterval; ; pause = pause < _maxRetryDelay ? pause * 2 : pause)
         {
-            // Read the flag before the download. This guarantees one last download attempt before
-            // this node creates the files itself.
+            // Check _recorded before the download, so that one last download is attempted before this
+            // node creates the files itself.
             var canMake = _recorded.Task.IsCompleted;
             if (_hasFiles = await _exchange.TryFetchAsync(_files, ct))
             {

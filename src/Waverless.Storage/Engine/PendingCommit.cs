@@ -37,7 +37,7 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
     /// <summary>Commit to apply.</summary>
     public Commit Commit { get; }
 
-    /// <summary>Events of the commit that were not stored.</summary>
+    /// <summary>Ordinals of the commit's events that were not stored.</summary>
     public SkippedOrdinals Skipped { get; } = new();
 
     /// <summary>Result of applying the commit. Not set before the commit is applied.</summary>
@@ -62,7 +62,8 @@ internal sealed class PendingCommit : IValueTaskSource<CommitResult>
     }
 
     /// <summary>
-    /// Whether the commit is in the queue of the shared log, which returns the result to the caller.
+    /// Whether the commit was added to the shared log's queue. If true, that queue completes the
+    /// caller's task.
     /// </summary>
     public bool IsLogged { get; set; }
 

@@ -11,7 +11,8 @@ using Waverless.Kv;
 namespace Waverless.AspNetCore.Management.Keys;
 
 /// <summary>
-/// The key that a request names, as text in <c>key</c> or as bytes in <c>keyBase64</c>.
+/// The key that a request specifies in the query parameter <c>key</c> (text) or <c>keyBase64</c>
+/// (bytes).
 /// </summary>
 /// <param name="Partition">Partition that holds the key.</param>
 /// <param name="Key">The key.</param>
@@ -28,7 +29,8 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
 
     /// <summary>
     /// Wraps an endpoint in a handler that reads the app and the key from the request. The handler
-    /// accepts only deployed apps, because the cluster stores its secrets under other app names.
+    /// accepts only deployed apps. Otherwise a request could read the cluster's secrets, which are
+    /// stored under other app names.
     /// </summary>
     public static RequestDelegate ForRead(
         NodeAccess node,
@@ -109,8 +111,8 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
     }
 
     /// <summary>
-    /// Returns whether a query string decodes to valid UTF-8. The web server does not decode
-    /// invalid bytes, so it would mistake <c>%FF</c> for a key of three characters.
+    /// Returns whether a query string decodes to valid UTF-8. The web server leaves invalid bytes
+    /// encoded, so <c>%FF</c> would otherwise be read as a key of three characters.
     /// </summary>
     private static bool IsText(QueryString query)
     {

@@ -14,7 +14,7 @@ internal sealed record MembershipMessage(MemberRecord From)
     /// </summary>
     public ulong Sequence { get; init; }
 
-    /// <summary>Boot number of the node that is probed or has responded. 0 means any.</summary>
+    /// <summary>Boot number of the probed or responding node. 0 matches any boot number.</summary>
     public ulong Boot { get; init; }
 
     /// <summary>

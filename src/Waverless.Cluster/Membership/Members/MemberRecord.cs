@@ -40,8 +40,8 @@ internal sealed record MemberRecord(
     public bool IsPresent => Health is MemberHealth.Alive or MemberHealth.Suspect;
 
     /// <summary>
-    /// This record, or null if it reports the node as alive. A record that is not null is sent to the
-    /// affected node, which can then refute it.
+    /// This record if it claims that the node is not alive, otherwise null. Such a claim is sent to
+    /// the affected node, which can then refute the claim.
     /// </summary>
     public MemberRecord? IfAccused => Health == MemberHealth.Alive ? null : this;
 

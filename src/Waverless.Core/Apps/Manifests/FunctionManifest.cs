@@ -130,7 +130,7 @@ public sealed record FunctionManifest
     internal bool IsWorkflow { get; init; }
 
     /// <summary>
-    /// Whether the app's own HTTP server handles the requests of at least one HTTP method.
+    /// Whether at least one HTTP trigger forwards its requests to the app's own HTTP server.
     /// </summary>
     internal bool IsDirect => Http.Any(http => http.Call == CallKind.Direct);
 

@@ -16,14 +16,14 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     public ulong AppHash { get; } = FrozenHash.Of(Function.App);
 
     /// <summary>
-    /// Whether events contain the value that the key had when they were created (<c>value:
-    /// at_event</c>).
+    /// Whether an event contains the key's value from the time when the event was created
+    /// (<c>value: at_event</c>).
     /// </summary>
     public bool ValueAtEvent { get; init; }
 
     /// <summary>
-    /// Key patterns that the watched app shares with the function's app. Uninitialized if the trigger
-    /// watches the keys of the function's own app.
+    /// Key patterns that the watched app has shared with the function's app. A default array if the
+    /// trigger watches the keys of the function's own app.
     /// </summary>
     public ImmutableArray<AppShare> Shares { get; init; }
 

@@ -17,7 +17,8 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     private const int DeletionsPerCommit = 1_000;
     private const int BytesPerCommit = 4 * 1024 * 1024;
 
-    // The stored progress is one of these phase bytes, followed by the key of the next entity.
+    // The stored progress is a phase byte (Deleting or Adding), followed by the key of the next
+    // entity.
     private const byte Deleting = (byte)'-';
     private const byte Adding = (byte)'+';
 

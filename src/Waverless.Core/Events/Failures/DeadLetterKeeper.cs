@@ -135,8 +135,7 @@ internal sealed class DeadLetterKeeper : IDisposable
     }
 
     /// <summary>
-    /// Waits for the exclusive right to change dead letters. Disposing the result releases this
-    /// right.
+    /// Acquires the lock for changing dead letters. Dispose the result to release the lock.
     /// </summary>
     public async ValueTask<IDisposable> LockAsync(CancellationToken ct)
     {

@@ -28,7 +28,9 @@ internal sealed record EventParts
 
     public required BackgroundTasks Tasks { get; init; }
 
-    /// <summary>Counts the lanes that are running events. Null if they are not counted.</summary>
+    /// <summary>
+    /// Counts the event queues (lanes) that are running events. Null if they are not counted.
+    /// </summary>
     public NodeActivity? Activity { get; init; }
 
     /// <summary>Observer that is notified of committed events. Null if there is none.</summary>

@@ -51,7 +51,7 @@ internal sealed partial class FunctionInvoker(
             : RouteAsync(request, ct);
     }
 
-    // A separate method, so that only tracked calls allocate the closure.
+    // A separate method, so that the closure is allocated only if Activity is set.
     private ValueTask<InvocationResult> TrackAsync(
         NodeActivity activity,
         InvocationRequest request,
@@ -157,8 +157,8 @@ internal sealed partial class FunctionInvoker(
     {
         if (version is not null && version.Functions.TryGetValue(address.Function, out function))
         {
-            // The app version is still loaded, because the calling function uses it until this call
-            // returns.
+            // No need to check whether the app version is being unloaded. The calling function keeps
+            // the version loaded until this call returns.
             version.EnterNested();
             return null;
         }
@@ -198,8 +198,8 @@ internal sealed partial class FunctionInvoker(
     }
 
     /// <summary>
-    /// Runs a function that <see cref="Enter"/> has found, or rejects the call. Then allows the
-    /// function's app version to be unloaded.
+    /// Runs a function that <see cref="Enter"/> has found, or rejects the call. In both cases, the
+    /// call's reference to the app version is released afterwards.
     /// </summary>
     private ValueTask<InvocationResult> Admit(
         DeployedFunction function,

@@ -53,10 +53,13 @@ internal struct TriggerKey(EventRecord? cause, EventId id)
     }
 
     /// <summary>
-    /// Adds a revision condition to each delete of the triggering key. A delete that follows the
-    /// function's own write in the same commit gets no condition, because that delete removes only the
-    /// function's own value. Returns the commit unchanged if it does not delete the key.
+    /// Makes each delete of the triggering key conditional on the key's revision. Returns the commit
+    /// unchanged if it does not delete the key.
     /// </summary>
+    /// <remarks>
+    /// A delete gets no condition if the function has already written the key in the same commit.
+    /// Such a delete removes only the function's own value.
+    /// </remarks>
     /// <param name="commit">A batch of writes that the function has submitted.</param>
     /// <param name="isOneCommit">
     /// Whether all batches of the function are part of one commit.

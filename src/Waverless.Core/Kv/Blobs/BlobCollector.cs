@@ -22,7 +22,8 @@ internal sealed class BlobCollector : IDisposable
     private readonly BackgroundTasks _tasks;
     private readonly Func<PartitionId, bool> _isLocal;
 
-    // Blobs that this node is writing. They can still become the value of a key.
+    // Blobs that this node is writing. They must not be deleted, because they can still become the
+    // value of a key.
     private readonly ConcurrentDictionary<KvKey, bool> _writing = new();
 
     // Partitions that are being checked, each with the number of checks that were requested. A request
@@ -70,7 +71,8 @@ internal sealed class BlobCollector : IDisposable
     }
 
     /// <summary>
-    /// Ends the protection of a blob. The blob is then deleted unless its key refers to it.
+    /// Called when the writer of a blob has finished. The blob is then deleted unless its key refers
+    /// to it.
     /// </summary>
     public void EndWrite(PartitionId partition, KvKey key, KvKey blob)
     {
@@ -86,8 +88,8 @@ internal sealed class BlobCollector : IDisposable
     }
 
     /// <summary>
-    /// Requests a check of a partition after a write to a key that may have a blob. Does nothing if
-    /// another node owns the partition.
+    /// Requests a check for unused blobs in a partition. Called after a write to a key that may have
+    /// a blob. Does nothing if another node owns the partition.
     /// </summary>
     public void CheckIfLocal(PartitionId partition)
     {

@@ -206,8 +206,8 @@ public sealed class KvBlobWriter : IAsyncDisposable
         var commit = new Commit();
         if (_hasOwner)
         {
-            // If the blob was deleted in the meantime, its earlier chunks are lost, so the commit
-            // must fail.
+            // Make the commit fail if the blob was deleted in the meantime, because its earlier
+            // chunks are then lost.
             commit.RequirePresent(BlobKeys.Owner(_id.Span), KeyArea.System);
         }
 

@@ -22,8 +22,8 @@ internal sealed record MemoryPacket(MemoryTransport From, MemoryTransport To, us
     public Action? Lost { get; init; }
 
     /// <summary>
-    /// Called when the connection is reset while the message is in transit. Null to call
-    /// <see cref="Lost"/>.
+    /// Called when the connection is reset while the message is in transit. If null,
+    /// <see cref="Lost"/> is called instead.
     /// </summary>
     public Action? Broken { get; init; }
 

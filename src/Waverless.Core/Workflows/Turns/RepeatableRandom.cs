@@ -52,8 +52,8 @@ internal sealed class RepeatableRandom(ulong seed, WorkflowRun run) : Random(0)
 
     private ulong NextBits()
     {
-        // Steps must not use this generator. A recorded step is skipped on replay, so the numbers that it
-        // drew would be returned again to later code.
+        // Throws if a step uses this generator. Replay skips recorded steps, so the code after the
+        // step would get different numbers on replay.
         run.EnsureCurrent();
         _state += 0x9E3779B97F4A7C15;
         var bits = _state;

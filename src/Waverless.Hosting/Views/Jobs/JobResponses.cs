@@ -37,7 +37,7 @@ internal sealed class JobResponses(IJobs jobs)
         });
     }
 
-    /// <summary>Returns a job with its result.</summary>
+    /// <summary>Returns a response with a job's status, errors and result.</summary>
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
             ? ViewResponse.Of(json =>

@@ -22,7 +22,8 @@ internal static class Suggestion
         foreach (var candidate in candidates)
         {
             var distance = Distance(word, candidate);
-            // In a short word, two edits can produce an unrelated word.
+            // Allow fewer edits for short candidates, because two edits can turn a short word into an
+            // unrelated word.
             if (distance < bestDistance && distance * 2 < candidate.Length)
             {
                 (best, bestDistance) = (candidate, distance);
