@@ -211,7 +211,8 @@ internal sealed class ClusterConnection : IClusterConnection
     public DeployedApp? FindDeployed(string app) => _catalog.Current.Apps.GetValueOrDefault(app);
 
     /// <summary>
-    /// Returns the version of an app on this node. Empty if it is not deployed here.
+    /// Returns the version hash of an app on this node. Empty if the app is not deployed on this
+    /// node.
     /// </summary>
     public string VersionOf(string app) => FindDeployed(app)?.Version.Hash ?? "";
 

@@ -50,7 +50,7 @@ internal sealed class NodeLifetime(
             cancellationToken
         );
         await node.StopAsync(either.Token);
-        // A test host stops its services twice.
+        // Log only once. A test host stops its services twice.
         if (!Interlocked.Exchange(ref _isStopped, true))
         {
             Log.Stopped(logger);

@@ -17,7 +17,8 @@ public sealed record TransportLimits
     public int PeerRequestsMax { get; init; } = 4096;
 
     /// <summary>
-    /// Maximum number of unanswered requests to or from all nodes together, in each direction.
+    /// Maximum total number of pending requests for all nodes. Sent and received requests are counted
+    /// separately.
     /// </summary>
     /// <value>Default: 16,384. Further requests fail with <c>Overloaded</c>.</value>
     public int RequestsMax { get; init; } = 16384;

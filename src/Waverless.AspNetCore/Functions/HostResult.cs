@@ -11,7 +11,9 @@ namespace Waverless.AspNetCore.Functions;
 /// </summary>
 internal static class HostResult
 {
-    /// <summary>Lets functions of the host return an <c>IResult</c>.</summary>
+    /// <summary>
+    /// Registers the callback that executes an <c>IResult</c> returned by a function.
+    /// </summary>
     public static void Share(IServiceProvider services)
     {
         if (services.GetService<HostResults>() is { } shared)

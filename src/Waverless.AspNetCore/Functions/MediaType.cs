@@ -60,7 +60,8 @@ internal static class MediaType
     private static ReadOnlySpan<byte> JpegStart => [0xFF, 0xD8, 0xFF];
 
     /// <summary>
-    /// Returns whether the whole body is valid JSON. Plain text can begin with a bracket too.
+    /// Returns whether the body is a JSON object or array. The whole body is parsed, because plain
+    /// text can also begin with a bracket.
     /// </summary>
     private static bool IsJson(ReadOnlySpan<byte> body)
     {

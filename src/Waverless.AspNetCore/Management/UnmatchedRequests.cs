@@ -7,8 +7,8 @@ using Waverless.AspNetCore.Problems;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Answers requests to the management API that match no route: with the allowed methods if the path
-/// exists, otherwise with status 404.
+/// Handles requests to the management API that match no route. The response lists the allowed methods
+/// if the path exists. Otherwise, the status is 404.
 /// </summary>
 internal static class UnmatchedRequests
 {

@@ -35,7 +35,7 @@ internal static class SupportBundle
     /// <param name="path">Path of the archive. An existing file is replaced.</param>
     /// <param name="report">Results of the checks.</param>
     /// <param name="run">
-    /// The running command, which gives access to the node. Null if no node answers.
+    /// The running command, which gives access to the node. Null if no node responds.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     public static async Task WriteAsync(

@@ -14,9 +14,7 @@ internal static class VisibleText
     /// </summary>
     public static string Line(string text) => Escape(text, isOneLine: true);
 
-    /// <summary>
-    /// Returns the text with its line breaks and tabs. Other control characters are escaped.
-    /// </summary>
+    /// <summary>Escapes the control characters in text, except line breaks and tabs.</summary>
     public static string Lines(string text) => Escape(text, isOneLine: false);
 
     /// <summary>

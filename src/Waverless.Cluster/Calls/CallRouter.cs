@@ -39,9 +39,8 @@ internal sealed class CallRouter(
         var isBound = !function.IsStateless || route.IsIdempotent;
         if (isBound && function.Affinity.IsUnrestricted)
         {
-            // Nodes that disagree about the partition's owner must not forward the call forever.
-            // After too many hops, the call runs on this node. Any node can access the partition's
-            // keys.
+            // After too many hops, run the call on this node, which can also access the partition's
+            // keys. Otherwise, nodes that disagree about the owner would forward the call forever.
             var isHere = leader == picker.Self || route.Hops > CallLimits.HopsMax;
             return isHere ? CallPlace.Local : CallPlace.On(leader);
         }
@@ -98,8 +97,8 @@ internal sealed class CallRouter(
         var reach = new ReachBudget(time);
         budget.RecordCall();
 
-        // Result of an earlier attempt that may have had effects. This result takes precedence over the
-        // results of later attempts that did not start.
+        // Result of an earlier attempt that may have had effects. The caller receives this result if
+        // the later attempts do not start.
         InvocationResult? doubt = null;
         for (var attempt = 1; ; attempt++)
         {
@@ -230,9 +229,9 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // Avoid another hop if this node may run the function. This applies to forwarded calls. It
-        // also applies to RPCs if the function has no partition binding, custom scheduler or calls
-        // queued on this node.
+        // Avoid another hop if this node may run the function. A forwarded call then stays on this
+        // node. An RPC stays if the function is not bound to a partition, has no custom scheduler,
+        // and has no calls queued on this node.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

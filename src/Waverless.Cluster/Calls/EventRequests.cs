@@ -95,9 +95,9 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // Restart the timeout, so that the wait for a slot does not count against it. The
-                // function may then outlast the request. In that case, this node replies that the
-                // function is overdue, and the sender asks for the outcome later.
+                // Restart the timeout, so that the time spent waiting for a slot does not count. If
+                // the function then outlasts the request, this node replies that the function is
+                // overdue. The sender asks for the outcome later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

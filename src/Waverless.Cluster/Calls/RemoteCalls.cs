@@ -217,7 +217,7 @@ internal sealed class RemoteCalls(PeerClient peers, TimeProvider time, ulong boo
         };
         var failure = error.Code switch
         {
-            // The caller has no time left, or has disconnected.
+            // The call has timed out or the caller has disconnected, so the call is not retried.
             TransportErrorCode.TimedOut or TransportErrorCode.Cancelled => CallFailure.None,
 
             // The message would be too large on every attempt, so the call is not retried.

@@ -23,7 +23,9 @@ internal interface IMembershipOutput
     /// </summary>
     void Refuted(MemberRecord member, TimeSpan after);
 
-    /// <summary>Called when a probe was answered, directly or through another node.</summary>
+    /// <summary>
+    /// Called when a node has responded to a probe, directly or through another node.
+    /// </summary>
     void Probed(NodeId node, TimeSpan after, bool isDirect);
 
     /// <summary>

@@ -38,8 +38,8 @@ internal sealed class PartitionCopies(MoveParts parts)
             return true;
         }
 
-        // Ask the owner to open a snapshot, only to get the partition's revision from the reply.
-        // Older nodes support no other request that returns the revision.
+        // The snapshot is requested only because the reply contains the partition's revision. Older
+        // nodes support no other request that returns the revision.
         var answer = await parts.Peers.RequestAsync(
             owner,
             ClusterMessages.Snapshot,

@@ -43,7 +43,7 @@ internal sealed class ShardImport(
         var id = new PartitionId(chunk.App, (int)chunk.Number);
         if (chunk.Sequence == _sequence)
         {
-            // The chunk was sent again because the response was lost.
+            // Ignore the duplicate. The sender repeats a chunk if the response was lost.
             return null;
         }
 

@@ -29,14 +29,16 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
         return search.Found;
     }
 
-    /// <summary>Waits until all invocations that have ended before the call are stored.</summary>
+    /// <summary>
+    /// Waits until the entries of all invocations that have already ended are stored.
+    /// </summary>
     public Task FlushAsync() => queue.FlushAsync();
 }
 
 /// <summary>Searches for the entry with a given id. Use a new instance for each search.</summary>
 internal sealed class EntrySearch(HistoryId id) : IHistorySearch
 {
-    /// <summary>The entry. Null if it was not found yet.</summary>
+    /// <summary>The matching entry. Null until the entry is found.</summary>
     public HistoryEntry? Found { get; private set; }
 
     public bool MayBeIn(HistoryRange range) => Found is null && range.MayHave(id);

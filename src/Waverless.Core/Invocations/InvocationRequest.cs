@@ -114,13 +114,15 @@ public sealed class InvocationRequest
     /// <summary>Number of times the call was forwarded between nodes.</summary>
     internal int Hops { get; init; }
 
-    /// <summary>HTTP request that the app answers itself. Null if there is none.</summary>
+    /// <summary>
+    /// HTTP request to which the app sends the response itself. Null if there is none.
+    /// </summary>
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// Detects that the HTTP client of a short function has disconnected. Monitoring starts only if
-    /// the call takes longer than usual. Null if there is no HTTP client or the client is monitored
-    /// from the start.
+    /// HTTP client of a short function. The client is monitored for disconnection only if the call
+    /// takes longer than usual. Null if there is no HTTP client or the client is monitored from the
+    /// start.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }
 

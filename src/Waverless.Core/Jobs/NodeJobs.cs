@@ -5,7 +5,7 @@ using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
-/// <summary>The jobs of the node's cluster.</summary>
+/// <summary>Gives host code access to the jobs of the whole cluster.</summary>
 internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadiness ready) : IJobs
 {
     /// <summary>Maximum age of a job that may still be in transit from another partition.</summary>

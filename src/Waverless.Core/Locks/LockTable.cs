@@ -165,7 +165,8 @@ internal sealed class LockTable
     }
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> lock requests that functions are waiting for.
+    /// Returns up to <paramref name="max"/> waiting lock requests of functions, each with the
+    /// invocations that block it.
     /// </summary>
     /// <param name="bootId">Boot id of this node.</param>
     /// <param name="max">Maximum number of waits.</param>

@@ -5,7 +5,8 @@ using Waverless.Timers;
 namespace Waverless.Nodes;
 
 /// <summary>
-/// Forwards the commits of a node to the event queues and to the deadline driver.
+/// Forwards the commits of a node to the event queues and to the deadline driver, which deletes
+/// expired keys and fires timers.
 /// </summary>
 internal sealed class CommitListeners(EventQueues events, DeadlineDriver deadlines)
     : ICommitListener

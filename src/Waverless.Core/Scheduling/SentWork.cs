@@ -24,7 +24,7 @@ internal sealed class SentWork
     /// <param name="node">The node.</param>
     /// <param name="nowMs">The current time in milliseconds, from any starting point.</param>
     /// <param name="drained">
-    /// The milliseconds of work that the node completes per millisecond.
+    /// Rate at which the node completes work, in milliseconds of run time per elapsed millisecond.
     /// </param>
     public float Read(NodeId node, double nowMs, float drained) =>
         Remaining(Volatile.Read(ref _buckets[node.Value % NodesMax]), Ticks(nowMs), drained);

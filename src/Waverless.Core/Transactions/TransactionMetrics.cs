@@ -6,7 +6,10 @@ using Waverless.Locks;
 
 namespace Waverless.Transactions;
 
-/// <summary>Records the metrics of transaction conflicts, exclusive turns and locks.</summary>
+/// <summary>
+/// Records metrics for transaction conflicts, locks, and the exclusive right to commit in a
+/// partition.
+/// </summary>
 internal sealed class TransactionMetrics
 {
     private readonly MetricLabels _labels;
@@ -25,8 +28,8 @@ internal sealed class TransactionMetrics
     }
 
     /// <summary>
-    /// Registers gauges for a node's locks, and for its partitions in which a function holds or
-    /// awaits the exclusive right to commit.
+    /// Registers two gauges: the node's locks, and the partitions in which a function holds or awaits
+    /// the exclusive right to commit.
     /// </summary>
     public void Observe(LockLeases locks, ExclusiveTurns turns)
     {

@@ -1,4 +1,4 @@
 namespace Waverless.Generators.Models;
 
-/// <summary>The address of a function and the place of its declaration.</summary>
+/// <summary>The address of a function and the source location of its declaration.</summary>
 internal sealed record DeclaredAddress(string Address, LocationData? LocationData);

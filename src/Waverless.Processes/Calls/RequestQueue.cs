@@ -55,9 +55,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         }
     }
 
-    /// <summary>
-    /// Cancels a request. Has no effect if the request has already been answered.
-    /// </summary>
+    /// <summary>Cancels a request. Has no effect if the request has already completed.</summary>
     public void Cancel(ulong id)
     {
         lock (_gate)
@@ -191,7 +189,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         };
 }
 
-/// <summary>A function's request that has not been answered yet and can be cancelled.</summary>
+/// <summary>A function's request that has not completed yet and can be cancelled.</summary>
 internal sealed class PendingRequest(Frame frame) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();

@@ -25,7 +25,7 @@ internal sealed class StartFolder(string path)
 
     private string TimestampFile => GetPath("date");
 
-    /// <summary>File that a restored process waits for.</summary>
+    /// <summary>File from which a restored process reads the address to connect to.</summary>
     public string RestoreFile => System.IO.Path.Combine(path, "restore");
 
     /// <summary>Returns the path of a temporary file or folder.</summary>

@@ -199,7 +199,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
     {
         lock (_gate)
         {
-            // Frees the buffer of a large frame, because the next frames are usually small.
+            // Release the buffer after a large frame, because the next frames are usually small.
             _sending = _sending.Capacity > 1 << 20 ? new() : _sending;
             _sending.ResetWrittenCount();
             (_filling, _sending) = (_sending, _filling);

@@ -32,8 +32,8 @@ internal sealed class CommitCheck(
     public DeferredCounts? DeferredMax { get; private set; }
 
     /// <summary>
-    /// Whether the purpose of the limits in <see cref="DeferredMax"/> is to keep disk space free. If
-    /// true, a commit that exceeds them is rejected as if the disk were full.
+    /// Whether the limits in <see cref="DeferredMax"/> reserve disk space. If true, a commit that
+    /// exceeds the limits is rejected as if the disk were full.
     /// </summary>
     public bool IsReserve { get; private set; }
 
@@ -99,7 +99,7 @@ internal sealed class CommitCheck(
             : null;
     }
 
-    /// <summary>Remembers data from an operation, such as a quota, for later checks.</summary>
+    /// <summary>Stores the quota or limits that an operation specifies, for later checks.</summary>
     private void Capture(in CommitOperation o)
     {
         if (o.Tag == CommitTag.Quota)

@@ -42,7 +42,9 @@ internal sealed class EngineContext
     /// </summary>
     public bool BeginsRevisionsByTime { get; set; }
 
-    /// <summary>Incarnation of the store.</summary>
+    /// <summary>
+    /// Generation number of the store's data. Restoring a backup increases the number.
+    /// </summary>
     public uint Incarnation => Identity.Incarnation;
 
     /// <summary>Metrics of the store. Null if no metrics are recorded.</summary>

@@ -73,7 +73,8 @@ internal sealed class PartitionProgress(ulong last, ulong floor, long storeTimeM
     /// </remarks>
     public async Task WaitAboveAsync(ulong number, CancellationToken ct)
     {
-        // Task.WaitAsync would resume on the thread pool and not on the caller's scheduler.
+        // Cancellation wakes the readers. Task.WaitAsync is not used, because it would resume on the
+        // thread pool instead of the caller's scheduler.
         await using var registration = ct.UnsafeRegister(
             static state => ((PartitionProgress)state!).Wake(),
             this

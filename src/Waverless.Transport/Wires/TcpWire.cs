@@ -173,6 +173,6 @@ internal sealed class TcpLink(TcpWire wire, NodeAddress to) : IWireLink
 
     public void Abort()
     {
-        // There is no shared connection. The owner of the channels closes them.
+        // Nothing to abort. Each channel has its own connection, which the channel's owner closes.
     }
 }

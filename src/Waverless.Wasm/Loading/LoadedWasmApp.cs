@@ -314,7 +314,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             return true;
         }
 
-        // The program's main function may end with exit(0). The instance can still be used then.
+        // The instance stays usable if the program's main function ended with exit(0).
         if (guest.TryClearExit())
         {
             return true;

@@ -54,7 +54,7 @@ internal sealed record LoadPlan(IReadOnlyList<LoadStage> Stages, IReadOnlyList<P
 }
 
 /// <summary>A stage of a load plan.</summary>
-/// <param name="Users">Number of users at the end.</param>
+/// <param name="Users">Number of users at the end of the stage.</param>
 /// <param name="Duration">Duration.</param>
 internal readonly record struct LoadStage(int Users, TimeSpan Duration);
 

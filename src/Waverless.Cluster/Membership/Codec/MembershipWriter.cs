@@ -6,7 +6,7 @@ using Waverless.Messaging;
 
 namespace Waverless.Cluster.Membership;
 
-/// <summary>Writes the parts of a message.</summary>
+/// <summary>Encodes the fields of a membership protocol message.</summary>
 internal readonly struct MembershipWriter()
 {
     private readonly ArrayBufferWriter<byte> _to = new(256);

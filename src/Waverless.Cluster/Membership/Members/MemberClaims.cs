@@ -20,7 +20,7 @@ internal sealed class MemberClaims(
     private readonly List<MemberEntry> _suspects = [];
 
     /// <summary>
-    /// Number of claims about new nodes that were ignored because the member table was full.
+    /// Number of ignored claims. A claim about a new node is ignored if the member table is full.
     /// </summary>
     public long Ignored { get; private set; }
 

@@ -22,9 +22,7 @@ internal sealed class NodeStateStore(IPartitionTransfer transfer, IStorageEngine
     /// <summary>The latest stored placement map. Null if there is none.</summary>
     public PlacementMap? Map { get; private set; }
 
-    /// <summary>
-    /// Id of the node's store. 0 if the node has never been in service with this store.
-    /// </summary>
+    /// <summary>Id of the store that the node last used. 0 if no id has been recorded.</summary>
     public ulong Store => _note.Store;
 
     /// <summary>
@@ -36,7 +34,8 @@ internal sealed class NodeStateStore(IPartitionTransfer transfer, IStorageEngine
     public bool IsRestored => _note.Incarnation != 0 && _note.Incarnation != engine.Incarnation;
 
     /// <summary>
-    /// Incarnation of the store before a backup was restored into it. Null if none was restored.
+    /// Incarnation (generation number) that the store had before a backup was restored into it. Null
+    /// if no backup was restored.
     /// </summary>
     public uint? RestoredFrom => _note.RestoredFrom == 0 ? null : _note.RestoredFrom;
 

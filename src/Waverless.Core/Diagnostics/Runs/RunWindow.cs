@@ -1,7 +1,7 @@
 namespace Waverless.Diagnostics.Runs;
 
 /// <summary>Statistics of the last minute.</summary>
-/// <param name="Sum">Invocations that ended.</param>
+/// <param name="Sum">Totals of the invocations that ended in the period.</param>
 /// <param name="Seconds">
 /// Length of the period in seconds. It is shorter if the node has just started.
 /// </param>

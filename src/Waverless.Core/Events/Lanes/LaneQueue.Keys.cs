@@ -41,8 +41,8 @@ internal sealed partial class LaneQueue
 
     private void BlockOrSpill(PendingEvent pending)
     {
-        // Events that are left on disk are loaded later by a scan, which reads only the state Ready.
-        // Events in other states must therefore stay in memory.
+        // A scan later reloads the spilled events from disk, but it reads only events in the Ready
+        // state. Events in other states must therefore stay in memory.
         if (pending.State != EventState.Ready || !MustSpill(pending.OrderingKey))
         {
             Block(pending);

@@ -15,8 +15,7 @@ internal sealed class FunctionStatistics(TimeProvider time)
     public const int SamplesMax = 8_192;
 
     /// <summary>
-    /// Number of runs for which a function does not use its caller's thread after it has blocked
-    /// that thread.
+    /// Number of runs that must not use the caller's thread after a run has blocked its thread.
     /// </summary>
     public const int BlockedPenalty = 10_000;
 

@@ -38,7 +38,7 @@ internal readonly ref struct InvocationEnd(ref readonly FunctionOutcome outcome)
     /// <summary>Whether the invocation was a cold start.</summary>
     public bool IsCold { get; init; }
 
-    /// <summary>Whether the thread of a synchronous guest had to wait.</summary>
+    /// <summary>Whether a synchronous function blocked its thread to wait for a host call.</summary>
     public bool HasWaited { get; init; }
 
     /// <summary>
@@ -46,7 +46,7 @@ internal readonly ref struct InvocationEnd(ref readonly FunctionOutcome outcome)
     /// </summary>
     public Activity? Activity { get; init; }
 
-    /// <summary>Data that the invocation exchanged with partitions.</summary>
+    /// <summary>Amount of data that the invocation exchanged with partitions.</summary>
     public HostTraffic Traffic { get; init; }
 
     /// <summary>Trace id and span id of the invocation.</summary>

@@ -42,7 +42,7 @@ internal sealed record StoredResponse(
         );
     }
 
-    /// <summary>Returns the result of the call.</summary>
+    /// <summary>Converts the stored response to the result of a completed call.</summary>
     public InvocationResult ToResult()
     {
         var (type, head) = ResponseHead.Split(ContentType);

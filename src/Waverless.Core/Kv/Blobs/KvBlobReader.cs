@@ -9,8 +9,8 @@ namespace Waverless.Kv;
 /// </summary>
 public sealed class KvBlobReader : IDisposable
 {
-    // A cancelled function may still be reading while the end of its invocation disposes the
-    // reader.
+    // Guards against disposal during a read. The reader is disposed when its invocation ends, but a
+    // cancelled function may still be reading.
     private readonly Lock _lock = new();
     private readonly IReadSnapshot _snapshot;
     private bool _isDisposed;

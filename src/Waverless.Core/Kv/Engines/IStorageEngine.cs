@@ -13,7 +13,7 @@ public interface IStorageEngine : IAsyncDisposable
     StorageCapabilities Capabilities { get; }
 
     /// <summary>
-    /// Number that identifies the history of the data. Restoring a backup increases the number.
+    /// Generation number of the store's data. Restoring a backup increases the number.
     /// </summary>
     uint Incarnation { get; }
 

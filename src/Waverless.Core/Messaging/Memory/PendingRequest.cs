@@ -42,8 +42,8 @@ internal sealed class PendingRequest(MemoryTransport from, NodeAddress to)
         {
             from.Remove(this);
 
-            // Does not wait for a running callback, because that callback waits for the lock that
-            // is held here.
+            // Unlike Dispose, Unregister does not wait for a running callback. Waiting would
+            // deadlock, because the callback needs the network's lock, which this thread holds.
             Registration.Unregister();
         }
     }

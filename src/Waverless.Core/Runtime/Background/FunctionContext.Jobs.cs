@@ -11,7 +11,7 @@ public sealed partial class FunctionContext
     /// </summary>
     /// <param name="value">Progress from 0 to 1. Other values are limited to this range.</param>
     /// <param name="text">
-    /// Text that describes the progress, for example <c>Reading row 400</c>. Longer text is cut off
+    /// Text that describes the progress, for example <c>Reading row 400</c>. Longer text is truncated
     /// after 1,024 characters. Null for none.
     /// </param>
     public void ReportProgress(double value, string? text = null)

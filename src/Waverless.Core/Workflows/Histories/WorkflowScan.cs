@@ -36,7 +36,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             }
             catch (StorageException silent) when (silent.Error == StorageError.Unavailable)
             {
-                // Skips the unavailable partition. The page still contains the workflows of the other
+                // Skip the unavailable partition. The page still contains the workflows of the other
                 // partitions.
             }
 

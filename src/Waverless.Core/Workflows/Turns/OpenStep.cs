@@ -21,7 +21,7 @@ internal sealed class OpenStep(HistoryItem item)
     /// </summary>
     public Task<HistoryItem?> Ended => _ended.Task;
 
-    /// <summary>Code of the step. Null if the step has none.</summary>
+    /// <summary>Delegate that the step runs. Null if the step only waits for a result.</summary>
     public StepCode? Code { get; init; }
 
     /// <summary>Maximum number of attempts. Null to use the retry settings of the function.</summary>
@@ -33,7 +33,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// </summary>
     public Func<ReadOnlyMemory<byte>, string?>? Validator { get; init; }
 
-    /// <summary>Reason why the last event was ignored. Null if none was.</summary>
+    /// <summary>
+    /// Validation error of the most recently ignored event. Null if no event was ignored.
+    /// </summary>
     public string? IgnoredReason { get; private set; }
 
     /// <summary>Number of inputs that the workflow's code had received when the step began.</summary>

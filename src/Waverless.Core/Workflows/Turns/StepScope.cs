@@ -25,7 +25,7 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
     /// <summary>Database transaction of the step. Null if the step has not requested one.</summary>
     public ISharedTransaction? Transaction => _database?.Transaction;
 
-    /// <exception cref="InvalidOperationException">The step or turn has ended.</exception>
+    /// <exception cref="InvalidOperationException">The step or the invocation has ended.</exception>
     public IServiceProvider Services
     {
         get
@@ -89,8 +89,8 @@ internal sealed class StepScope(FunctionContext context, bool isOfStep)
 
         if (Transaction is { WhenIdle.IsCompleted: false } committing)
         {
-            // Delays the disposal, because closing the connection now could cancel a commit that is waiting
-            // for a standby database server.
+            // Dispose the scope later. Closing the connection now could cancel a commit that is
+            // waiting for a standby database server.
             _ = DisposeAfterAsync(committing.WhenIdle);
         }
         else if (_scope is { } scope)

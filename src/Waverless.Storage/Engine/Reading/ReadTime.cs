@@ -24,7 +24,9 @@ internal readonly struct ReadTime
     public static ReadTime Of(EngineContext context, Partition partition) =>
         new(context.Time, partition.Progress.StoreTimeMs);
 
-    /// <summary>Returns the current time as a fixed time for all later reads.</summary>
+    /// <summary>
+    /// Returns a copy that is fixed at the current time, so that several reads use the same time.
+    /// </summary>
     public ReadTime Frozen() => new(null, NowMs);
 
     /// <summary>

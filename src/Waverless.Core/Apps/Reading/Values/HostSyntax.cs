@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Waverless.Apps.Reading;
 
-/// <summary>Checks the entries of <c>http_out</c>.</summary>
+/// <summary>Validates the host names in the manifest setting <c>http_out</c>.</summary>
 internal static class HostSyntax
 {
     private const string Expected =
