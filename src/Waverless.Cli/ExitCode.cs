@@ -12,11 +12,11 @@ internal enum ExitCode
     /// <summary>The command line is invalid, and nothing was done.</summary>
     Usage = 2,
 
-    /// <summary>No node answers at the address.</summary>
+    /// <summary>No node responds at the address.</summary>
     Unreachable = 3,
 
     /// <summary>
-    /// The node refused the request, because of the API key or because of its current state.
+    /// The node refused the request because of the API key or the node's current state.
     /// </summary>
     Refused = 4,
 

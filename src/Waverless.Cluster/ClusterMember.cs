@@ -98,14 +98,16 @@ internal sealed class ClusterMember : IClusterMember
     IDeadLetters IClusterMember.DeadLetters => DeadLetters;
 
     /// <summary>
-    /// The apps that are deployed on the cluster. Null if the node has no package depot.
+    /// The apps that are deployed on the cluster. Null if this node takes no part in deployments.
     /// </summary>
     public ClusterCatalog? Catalog { get; }
 
-    /// <summary>Deploys apps to all nodes. Null if the node has no package depot.</summary>
+    /// <summary>Deploys apps to all nodes. Null if this node takes no part in deployments.</summary>
     public ClusterDeployer? Deployer { get; }
 
-    /// <summary>Pauses the triggers of all nodes. Null if the node has no package depot.</summary>
+    /// <summary>
+    /// Pauses the triggers of all nodes. Null if this node takes no part in deployments.
+    /// </summary>
     public ClusterTriggerSwitch? Triggers { get; }
 
     /// <summary>

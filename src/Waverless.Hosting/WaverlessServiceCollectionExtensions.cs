@@ -199,7 +199,8 @@ public static class WaverlessServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Registers the platform's own loggers for the types that request an <see cref="ILogger{T}"/>.
+    /// Registers an <see cref="ILogger{T}"/> for each of several platform types. These loggers write
+    /// to the node's own log even if the host has cleared its log providers.
     /// </summary>
     private static void AddLoggers(IServiceCollection services)
     {

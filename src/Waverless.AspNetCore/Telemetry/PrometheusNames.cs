@@ -64,8 +64,8 @@ internal static class PrometheusNames
     }
 
     /// <summary>
-    /// Returns the name of a metric family in OpenMetrics. Only the samples of a counter have the
-    /// suffix <c>_total</c> there, not the family.
+    /// Returns the name of a metric family in OpenMetrics. A counter's family name omits the suffix
+    /// <c>_total</c>, which appears only on the samples.
     /// </summary>
     public static string OpenMetricsName(string name, string unit, bool isCounter)
     {

@@ -42,7 +42,7 @@ internal static class NodeHost
         builder.Logging.AddFilter(EntryLogger.Functions, LogLevel.Debug);
         // The tool stops nodes on purpose, and the membership log already reports each stop.
         builder.Logging.AddFilter("Waverless.Transport", LogLevel.Error);
-        // The tool receives rejected deployments as responses and reports them itself.
+        // The tool itself reports rejected deployments, so the node need not log them.
         builder.Logging.AddFilter("Waverless.Http.Management", LogLevel.Error);
         // The tool polls the health check until the apps are deployed, and every failed check would
         // be logged.

@@ -27,9 +27,9 @@ internal sealed class DeploymentAcks
     public void Remove(string key) => _acks.TryRemove(key, out _);
 
     /// <summary>
-    /// Waits until all expected nodes have succeeded, one has failed, <paramref name="isOver"/>
-    /// returns true, or the time is up. Returns the nodes that have not succeeded, with their
-    /// errors. The error of a node that has not answered is empty.
+    /// Waits until all expected nodes have succeeded, a node has failed, <paramref name="isOver"/>
+    /// returns true, or the timeout expires. Returns the nodes that have not succeeded, with their
+    /// errors. The error is empty for a node that has not responded.
     /// </summary>
     public async Task<Dictionary<NodeId, string>> WaitAsync(
         Func<IReadOnlyCollection<NodeId>> expected,

@@ -35,8 +35,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
 
     /// <summary>
-    /// Signals that the starting node has begun to load events. Until the node is ready, only the
-    /// metadata shard can be loaded.
+    /// Signals that the starting node has begun to load events. From then until the node is ready,
+    /// only the metadata shard can be loaded.
     /// </summary>
     public void Started() => _hasStarted = true;
 
@@ -165,7 +165,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
             return;
         }
 
-        // A partition that must be reloaded may still have events in memory.
+        // Discard the events that are still in memory for the partitions that will be reloaded.
         foreach (var partition in parts.Engine.Partitions)
         {
             if (shards.Contains(PartitionOwners.ShardOf(partition)))
@@ -188,7 +188,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
             // The node's startup may have missed the events of these partitions. Wait until the node
-            // is ready, then load the events below.
+            // is ready, so that the code below can load these events.
             await parts.Ready;
         }
 

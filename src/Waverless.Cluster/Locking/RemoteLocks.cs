@@ -9,8 +9,8 @@ using Waverless.Locks;
 namespace Waverless.Cluster.Locking;
 
 /// <summary>
-/// Acquires locks for keys that other nodes own. A repeated lock request has the same number as the
-/// original request, and so keeps its place in the lock's queue.
+/// Acquires locks for keys that other nodes own. A repeated lock request reuses the number of the
+/// original request, so it keeps its position in the queue for the lock.
 /// </summary>
 internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadlocks deadlocks)
     : IRemoteLocks
@@ -112,8 +112,8 @@ internal sealed class RemoteLocks(OwnerClient home, ulong bootId, ClusterDeadloc
 
     public async ValueTask ReleaseAsync(LockHolder holder, bool recordIsGone)
     {
-        // The request to release the lock is retried after a connection failure. Otherwise, other
-        // callers would wait until the lock's lease expires.
+        // Retry the release after a connection failure. Otherwise, other callers would wait until the
+        // lease expires.
         await home.RequestAsync(
             holder.Name.Partition,
             ClusterMessages.LockRelease,

@@ -275,9 +275,9 @@ internal sealed class MembershipProtocol
     }
 
     /// <summary>
-    /// Raises this node's boot number if a ping expects a higher one. The higher number belongs to an
-    /// earlier process of this node. That process has ended, because the current process is using its
-    /// address.
+    /// Raises this node's boot number if a ping expects a higher one. The higher number comes from an
+    /// earlier process of this node. That process must have ended, because the current process now
+    /// uses the same address.
     /// </summary>
     private void RaiseBootIfEnded(ulong boot)
     {

@@ -71,7 +71,7 @@ internal static class ClusterMessages
     /// <summary>Opens a stream to fetch a result that was too large for one message.</summary>
     public const ushort FetchResult = 23;
 
-    /// <summary>Opens a stream for an HTTP request that an app's own server answers.</summary>
+    /// <summary>Opens a stream that forwards an HTTP request to an app's own server.</summary>
     public const ushort HttpExchange = 60;
 
     /// <summary>Opens a snapshot of a partition for several reads.</summary>

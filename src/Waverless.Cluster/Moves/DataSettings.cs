@@ -5,6 +5,6 @@ namespace Waverless.Cluster.Moves;
 /// Whether data survives a restart. False if everything is in memory.
 /// </param>
 /// <param name="AcceptsLoss">
-/// Whether the node goes into service even if it lacks data that the cluster expects it to have.
+/// Whether the node serves requests even if it lacks data that the cluster expects it to have.
 /// </param>
 internal readonly record struct DataSettings(bool KeepsData, bool AcceptsLoss);

@@ -78,14 +78,14 @@ internal enum Failpoint
     TimersRead,
 
     /// <summary>
-    /// The events of due timers were committed, but the timer driver was not notified.
+    /// The events of due timers were committed, but the deadline driver was not notified.
     /// </summary>
     TimersFired,
 
     /// <summary>The timers that an app declares were stored.</summary>
     TimersSetUp,
 
-    /// <summary>Expired keys were deleted, but the expiry driver was not notified.</summary>
+    /// <summary>Expired keys were deleted, but the deadline driver was not notified.</summary>
     KeysExpired,
 
     /// <summary>A lock was stored, but its holder was not notified.</summary>
@@ -130,7 +130,7 @@ internal enum Failpoint
     /// <summary>During a restore, a folder of the old store was moved aside.</summary>
     RestoreOldMoved,
 
-    /// <summary>A part of the restored store was moved to its final place.</summary>
+    /// <summary>A part of the restored store was moved to its final folder.</summary>
     RestoreNewMoved,
 
     /// <summary>

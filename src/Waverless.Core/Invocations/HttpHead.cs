@@ -10,8 +10,8 @@ namespace Waverless.Invocations;
 internal sealed record HttpHead(string Query, ImmutableArray<KeyValuePair<string, string>> Headers)
 {
     /// <summary>
-    /// Whether this instance has no headers. .NET functions get only the query string from this
-    /// type, and get their headers from <see cref="RequestValues"/>.
+    /// Whether this instance contains only a query string and no headers. .NET functions get their
+    /// headers from <see cref="RequestValues"/> instead.
     /// </summary>
     public bool IsQueryOnly => Headers.IsEmpty;
 

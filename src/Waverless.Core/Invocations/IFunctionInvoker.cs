@@ -9,7 +9,7 @@ public interface IFunctionInvoker
     /// <param name="request">The call.</param>
     /// <param name="ct">Cancels the call. The invocation ends soon after.</param>
     /// <returns>
-    /// The result. Failures of the function and refused calls are results, not exceptions.
+    /// The result. Failures of the function and rejected calls are returned, not thrown.
     /// </returns>
     ValueTask<InvocationResult> InvokeAsync(
         InvocationRequest request,

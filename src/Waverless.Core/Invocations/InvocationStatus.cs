@@ -123,7 +123,7 @@ public enum InvocationStatus
     QuotaExceeded,
 
     /// <summary>
-    /// The node that ran the function failed or did not answer. The call may or may not have taken
+    /// The node that ran the function failed or did not respond. The call may or may not have taken
     /// effect.
     /// </summary>
     NodeLost,

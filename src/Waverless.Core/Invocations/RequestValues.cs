@@ -10,7 +10,7 @@ namespace Waverless.Invocations;
 internal sealed record RequestValues
 {
     /// <summary>
-    /// Parameters of the function's own route. Null if the request was sent to the path
+    /// Parameters of the function's custom route. Null if the request was sent to
     /// <c>/{app}/{function}</c>.
     /// </summary>
     public ImmutableArray<KeyValuePair<string, string>>? Route { get; init; }

@@ -50,8 +50,8 @@ internal sealed class ClusterLayout
     public float LowestFactor { get; } = 1;
 
     /// <summary>
-    /// Returns a node's expected invocation run time, relative to the cluster's average. The result
-    /// is based on the node's weight per invocation slot.
+    /// Returns the expected run time of an invocation on a node, relative to the cluster's average. A
+    /// higher weight per invocation slot gives a lower factor.
     /// </summary>
     public float RunFactor(int node) => _runFactors[node];
 

@@ -20,7 +20,7 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     /// </summary>
     public IReadOnlyList<FunctionAddress> Functions => [.. _found.Where(IsMissing)];
 
-    /// <summary>Starts a check of all partitions of this node in the background.</summary>
+    /// <summary>Starts a background check of this node's partitions for missing functions.</summary>
     public void Check()
     {
         if (Interlocked.Exchange(ref _isChecking, 1) == 0)

@@ -5,8 +5,8 @@ using Waverless.Cluster.Membership;
 namespace Waverless.Hosting.Views;
 
 /// <summary>
-/// Writes the nodes of a cluster: the answers of the available nodes, and the last known state of
-/// the others.
+/// Writes the nodes of a cluster as JSON: the response of each available node, and the last known
+/// state of each unavailable node.
 /// </summary>
 internal sealed class NodeList(ClusterMember? cluster)
 {
@@ -14,7 +14,7 @@ internal sealed class NodeList(ClusterMember? cluster)
     public const string Node = "self";
 
     /// <summary>
-    /// Returns the members of the cluster that did not answer, except those that have left it.
+    /// Returns the cluster members that did not respond. Omits members that have left the cluster.
     /// </summary>
     public IEnumerable<Member> FindUnavailable(IEnumerable<NodeId> told) =>
         cluster?.Members.Current.Members.Where(member =>

@@ -37,7 +37,8 @@ internal static class PackedFiles
     }
 
     /// <summary>
-    /// Unpacks an archive, which may come from another node, and returns its date.
+    /// Unpacks an archive, which may come from another node. Returns the modification time that was
+    /// recorded when the archive was packed.
     /// </summary>
     /// <param name="packed">Path of the archive.</param>
     /// <param name="into">Folder for the files. It must not exist.</param>

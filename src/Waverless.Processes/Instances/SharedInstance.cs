@@ -150,7 +150,7 @@ internal sealed class SharedInstance(
         bool tells
     )
     {
-        // Read here, because the token source may already be disposed when the task starts.
+        // Read the token now, because its source may already be disposed when the task starts.
         var closing = _closing.Token;
         return _start = Task.Run(() => StartAsync(pause, start, tells, closing));
     }

@@ -34,8 +34,8 @@ internal sealed class FunctionTransaction(
     private const int AppendTimeout = 5;
 
     /// <summary>
-    /// Time without an answer to the commit after which the outcome is determined on another
-    /// connection.
+    /// Time to wait for the response to a commit. After this time, another connection is used to
+    /// determine the outcome.
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 

@@ -13,7 +13,7 @@ namespace Waverless.Storage.Apply;
 /// </remarks>
 internal sealed class FunctionRegistry
 {
-    /// <summary>Length in bytes of the part before the function's name in an entry's key.</summary>
+    /// <summary>Number of bytes that precede the function's name in an entry's key.</summary>
     public const int HeadBytes = 2;
 
     private readonly Dictionary<byte[], EventPosition> _cursors = new(SpanKeyComparer.Instance);

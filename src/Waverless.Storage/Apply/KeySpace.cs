@@ -18,8 +18,8 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// For each event state, the functions that have ever had events. The entries for ready events
-    /// also store one read start position per priority.
+    /// Functions that have ever had events, listed per event state. For ready events, the entries
+    /// also store the position at which reads start, one per priority.
     /// </summary>
     Functions = 4,
 

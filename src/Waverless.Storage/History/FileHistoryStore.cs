@@ -30,7 +30,9 @@ internal sealed class FileHistoryStore(
     private const int SegmentBytesMin = 64 * 1024;
     private const int SegmentBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>Time by which the clock may be set back without starting a new file.</summary>
+    /// <summary>
+    /// Maximum time in milliseconds by which the clock may be set back before a new file is started.
+    /// </summary>
     private const int ClockStepMs = 500;
 
     private readonly int _segmentBytes = (int)

@@ -195,8 +195,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Prepares to write a commit group to the local copy of the partition. Returns true if no log
-    /// entry is being sent. The caller must then send the group immediately.
+    /// Prepares to write a commit group to the local copy of the partition. Returns true if the queue
+    /// was idle, in which case the caller must send the group immediately.
     /// </summary>
     private bool Begin(LoggedGroup group)
     {
@@ -226,9 +226,9 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Reports the events of a commit group early, before the log confirms the group. Defers the
-    /// report until the confirmation if the group forbids early reporting or an earlier group is
-    /// unreported.
+    /// Reports the events of a commit group before the log confirms the group. The report is deferred
+    /// until the confirmation if the group forbids early reporting, or if an earlier group has not
+    /// been reported yet.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {
@@ -289,8 +289,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Removes and returns the waiting commit groups. Returns null if there are none. In that case,
-    /// the queue is marked as idle if <paramref name="mayEnd"/> is true.
+    /// Removes and returns the waiting commit groups. If no group is waiting, returns null and, if
+    /// <paramref name="mayEnd"/> is true, marks the queue as idle.
     /// </summary>
     private List<LoggedGroup>? Take(bool mayEnd)
     {

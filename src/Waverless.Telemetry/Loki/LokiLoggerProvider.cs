@@ -18,7 +18,7 @@ internal sealed class LokiLoggerProvider(
 {
     private const string FunctionPrefix = "Waverless.Functions.";
 
-    // Limits the number of app labels, because Loki stores a separate stream for each label.
+    // Limits the number of distinct app labels, because Loki stores a stream for each label.
     private readonly MetricLabels _labels = new();
 
     public static LokiLoggerProvider Create(LokiTarget target, IServiceProvider services)

@@ -126,7 +126,7 @@ internal sealed class Backoff(TimeSpan min, TimeSpan max, Random random)
 
     private int _failures;
 
-    /// <summary>Returns the delay before the next attempt after a further failure.</summary>
+    /// <summary>Counts a failure and returns the delay before the next attempt.</summary>
     public TimeSpan Next()
     {
         var doubled = min * Math.Pow(2, Math.Min(_failures++, DoublingsMax));

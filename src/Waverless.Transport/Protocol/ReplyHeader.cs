@@ -9,7 +9,7 @@ namespace Waverless.Transport.Protocol;
 /// </summary>
 internal readonly record struct ReplyHeader(ulong Id, uint Code, uint At, string? Message)
 {
-    /// <summary>Maximum length of an error message. Longer messages are truncated.</summary>
+    /// <summary>Maximum length of an error message in bytes. Longer messages are truncated.</summary>
     public const int MessageBytesMax = 512;
 
     public int Write(Span<byte> into)

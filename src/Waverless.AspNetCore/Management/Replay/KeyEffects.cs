@@ -65,10 +65,7 @@ internal static class KeyEffects
         return effects.ToLookup(effect => effect.Revision, effect => effect.Function);
     }
 
-    /// <summary>
-    /// Writes a list of key changes. Each change is extended with the functions that the change
-    /// triggered.
-    /// </summary>
+    /// <summary>Writes a list of key changes and adds the triggered functions to each change.</summary>
     public static void Write(Utf8JsonWriter json, JsonElement read, ILookup<ulong, string> setOff)
     {
         foreach (var member in read.EnumerateObject())

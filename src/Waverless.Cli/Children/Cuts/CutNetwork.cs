@@ -30,7 +30,7 @@ internal sealed class CutNetwork
 
     public void Heal() => _isCut = false;
 
-    /// <summary>Registers a new stream, which is aborted when the network is cut.</summary>
+    /// <summary>Registers a new stream, which is aborted when a network failure is simulated.</summary>
     public void Register(TransportStream stream)
     {
         _streams.TryAdd(stream, true);

@@ -4,13 +4,12 @@ namespace Waverless.Events;
 /// The kind of failure that ended an attempt. Used by retry policies and dead-letter queries.
 /// </summary>
 /// <remarks>
-/// The values are part of the disk format. An attempt does not count if it fails because of overload,
-/// a full queue, a full or failing disk, or a stopping node. This enum has no member for these
-/// failures.
+/// The values are part of the disk format. There are no members for overload, a full queue, a full or
+/// failing disk, or a stopping node, because these failures do not count as attempts.
 /// </remarks>
 public enum ErrorClass : byte
 {
-    /// <summary>An error of a class that this version does not support.</summary>
+    /// <summary>Any other failure, including kinds that this version does not recognize.</summary>
     Other = 0,
 
     /// <summary>The function threw or failed.</summary>
@@ -42,6 +41,6 @@ public enum ErrorClass : byte
     /// <summary>The function is not deployed. The event is never retried.</summary>
     FunctionGone = 8,
 
-    /// <summary>The cascade of the event is too deep. The event never runs.</summary>
+    /// <summary>The chain of events that caused this event is too long. The event never runs.</summary>
     DepthExceeded = 9,
 }

@@ -65,7 +65,7 @@ internal sealed class PendingEvent
     /// </remarks>
     public bool MayHaveDuplicate { get; set; }
 
-    /// <summary>Tag of the job that the event runs. Null if the event is not a job.</summary>
+    /// <summary>Identifies the job that the event runs. Null if the event is not a job.</summary>
     public JobTag? Job { get; }
 
     /// <summary>The current attempt of the job that the event runs. Null if there is none.</summary>
@@ -91,8 +91,9 @@ internal sealed class PendingEvent
         && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
-    /// Returns the due time of the event's retry in Unix milliseconds. If a wrong clock dated the
-    /// last failure in the future, the retry delay starts at the current time.
+    /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a
+    /// future timestamp because the clock was wrong, the retry delay is counted from the current
+    /// time.
     /// </summary>
     public long DueBy(long nowMs, long dueMs) =>
         Record.Errors is [.., var last]

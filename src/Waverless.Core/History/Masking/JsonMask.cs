@@ -8,7 +8,8 @@ namespace Waverless.History;
 internal static class JsonMask
 {
     /// <summary>
-    /// Number of bytes that are searched. The rest of a longer payload is omitted.
+    /// Maximum number of payload bytes that are searched for sensitive values. The rest of a longer
+    /// payload is omitted.
     /// </summary>
     public const int BytesMax = 64 * 1024;
 

@@ -7,8 +7,7 @@ namespace Waverless.Invocations;
 internal interface IQuickCaller
 {
     /// <summary>
-    /// Starts to observe the caller. The token of the call is cancelled when the caller
-    /// disconnects.
+    /// Starts to monitor the caller. The call's token is cancelled when the caller disconnects.
     /// </summary>
     void StartMonitoring();
 }

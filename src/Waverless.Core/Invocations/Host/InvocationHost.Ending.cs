@@ -188,8 +188,8 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Converts the result of the commit to an outcome. The conditions of the commit are, in this
-    /// order: the reads, the events, the idempotency key, and the locks.
+    /// Converts the commit result to an outcome. The index of a failed condition identifies the
+    /// cause, because conditions are added in this order: reads, events, idempotency key, locks.
     /// </summary>
     private FunctionOutcome OutcomeOf(
         in CommitResult committed,
@@ -234,8 +234,8 @@ internal sealed partial class InvocationHost
         !runner.Turns.IsEmpty && _call.Rerun?.Turn is not { IsHeld: true };
 
     /// <summary>
-    /// Waits if another invocation has the exclusive right to commit in the partition. Returns null, or the
-    /// reason why the wait failed.
+    /// Waits while another invocation has the exclusive right to commit in the partition. Returns
+    /// null on success, or a failed result if the wait was cancelled or timed out.
     /// </summary>
     private async ValueTask<InvocationResult?> WaitForTurnsAsync()
     {

@@ -79,7 +79,7 @@ internal readonly record struct BlobHeaders(string? ContentType, string? FileNam
             return default;
         }
 
-        // A later version can append further lines.
+        // Ignore any further lines, which a later Waverless version may append.
         var lines = Encoding.UTF8.GetString(text).Split(Separator);
         return new BlobHeaders(TextOf(lines[0]), lines.Length > 1 ? TextOf(lines[1]) : null);
     }

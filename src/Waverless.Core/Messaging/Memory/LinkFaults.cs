@@ -32,7 +32,7 @@ internal sealed record LinkFaults
     /// </summary>
     public double StallChance { get; init; }
 
-    /// <summary>Additional delay of some messages.</summary>
+    /// <summary>Additional delay of a stalled message.</summary>
     public TimeSpan Stall { get; init; }
 
     /// <summary>Throughput in bytes per second. 0 means unlimited.</summary>

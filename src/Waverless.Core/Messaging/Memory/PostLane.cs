@@ -19,9 +19,7 @@ internal sealed class PostLane(MemoryTransport from, MemoryTransport to)
 
     public MemoryTransport To => to;
 
-    /// <summary>
-    /// Waits for a free place in the queue. Returns false if the queue was closed.
-    /// </summary>
+    /// <summary>Waits for a free slot in the queue. Returns false if the queue was closed.</summary>
     public Task<bool> EnterAsync()
     {
         if (_isClosed)

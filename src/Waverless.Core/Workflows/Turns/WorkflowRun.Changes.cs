@@ -8,7 +8,9 @@ internal sealed partial class WorkflowRun
     private readonly Dictionary<string, bool> _changes = new(StringComparer.Ordinal);
     private int? _version;
 
-    /// <summary>Returns whether this workflow takes the new code path of the named code change.</summary>
+    /// <summary>
+    /// Returns whether this workflow uses the new code path for the change with the given name.
+    /// </summary>
     public bool HasChanged(string name)
     {
         EnsureCurrent();
@@ -86,8 +88,8 @@ internal sealed partial class WorkflowRun
         item is { IsStep: true, Kind: not HistoryKind.Change };
 
     /// <summary>
-    /// Skips the markers of changes that were removed from the code. Returns the next item, or null at the
-    /// end of the history.
+    /// Skips the history markers of code changes that the workflow no longer checks for. Returns the
+    /// next item, or null at the end of the history.
     /// </summary>
     private HistoryItem? SkipChanges()
     {

@@ -37,7 +37,8 @@ internal static class DeadLetterFilter
     }
 
     /// <summary>
-    /// Returns the query with one more filter. Null if the name or the value is invalid.
+    /// Returns a copy of the query with the given filter added. Null if the name or the value is
+    /// invalid.
     /// </summary>
     private static DeadLetterQuery? With(DeadLetterQuery query, string name, string value)
     {

@@ -132,7 +132,8 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
     }
 
     /// <summary>
-    /// Masks sensitive values in the error of a listed workflow. The values are found in its history.
+    /// Masks sensitive values in a workflow's error message. Reads the workflow's history to find
+    /// these values.
     /// </summary>
     private async ValueTask<Workflow> MaskErrorAsync(Workflow workflow, CancellationToken ct)
     {
