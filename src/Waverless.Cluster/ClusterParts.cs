@@ -44,7 +44,7 @@ internal sealed record ClusterParts : IClusterConnector
     /// </summary>
     public ClusterDatabase? Database { get; init; }
 
-    /// <summary>The host's settings for the data of this node.</summary>
+    /// <summary>Whether this node's data survives a restart, and whether data loss is accepted.</summary>
     public DataSettings Data { get; init; } = new(KeepsData: true, AcceptsLoss: false);
 
     /// <summary>

@@ -157,7 +157,8 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
     }
 
     /// <summary>
-    /// Adds the environment variables that specify where a process stores files for faster starts.
+    /// Returns a copy of the environment variables, extended with settings for the app's language
+    /// runtime, such as the folder for cached compiled code.
     /// </summary>
     private Dictionary<string, string> StartVariables(
         AppPackage package,

@@ -9,7 +9,7 @@ public sealed class ProcessOptions
     private static readonly TimeSpan _minTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan _hour = TimeSpan.FromHours(1);
 
-    /// <summary>Maximum time between the start of a process and its readiness.</summary>
+    /// <summary>Maximum time for a started process to become ready.</summary>
     /// <value>Default: 30 s. From 100 ms to 1 h.</value>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
@@ -35,30 +35,30 @@ public sealed class ProcessOptions
     public int FrameBytesMax { get; set; } = 17 << 20;
 
     /// <summary>
-    /// Maximum number of bytes that can wait for a process to read them. A process that reads too
+    /// Maximum number of bytes that can be queued for sending to a process. A process that reads too
     /// slowly is killed.
     /// </summary>
     /// <value>Default: 256 MiB. From 1 MiB to 1 TiB.</value>
     public long UnreadBytesMax { get; set; } = 256L << 20;
 
     /// <summary>
-    /// Maximum number of unanswered requests that a process may have sent to the node. A process that
-    /// sends more is killed.
+    /// Maximum number of pending requests from a process to the node. A process that sends more is
+    /// killed.
     /// </summary>
     /// <value>Default: 4,096. From 1 to 1,048,576.</value>
     public int RequestsMax { get; set; } = 4_096;
 
     /// <summary>
-    /// Maximum number of processes and threads of an app. The operating system refuses to create
-    /// more. The limit requires that the node can create control groups (cgroup v2).
+    /// Maximum number of processes and threads of an app. The operating system enforces this limit. It
+    /// applies only if the node can create control groups (cgroup v2).
     /// </summary>
     /// <value>Default: 4,096. From 16 to 4,194,304.</value>
     public int TasksMax { get; set; } = 4_096;
 
     /// <summary>
-    /// Maximum number of processors that an app can use, which can be a fraction. The operating
-    /// system throttles an app that needs more. The limit requires that the node can create control
-    /// groups (cgroup v2).
+    /// Maximum number of processors that an app can use. Fractions are allowed. The operating system
+    /// throttles an app that needs more. The limit applies only if the node can create control groups
+    /// (cgroup v2).
     /// </summary>
     /// <value>Default: 0, no limit. From 0.01 to 65,536.</value>
     public double CpusMax { get; set; }

@@ -228,7 +228,7 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         }
         else if (before.Profile == after.Profile)
         {
-            // No new membership view is published if only the member's incarnation has changed.
+            // Only the member's incarnation number has changed, so no new membership view is needed.
             return;
         }
 

@@ -121,9 +121,9 @@ internal sealed class ShardKeeper(
 
     /// <summary>Deletes the local copies of partitions that other nodes own.</summary>
     /// <remarks>
-    /// A copy is deleted only if the current placement map and the map on disk both assign it to
-    /// another node. After a crash, the node uses the map on disk and would serve a deleted partition
-    /// as empty. As a safeguard, the owner must also confirm that it has the data.
+    /// A copy is deleted only if both the current placement map and the map on disk assign it to
+    /// another node, and that node confirms that it has the data. The map on disk matters because this
+    /// node uses it after a crash, and would serve a deleted partition as empty.
     /// <para>
     /// The current map must have been read after this node registered. Otherwise, an earlier move
     /// could still assign a deleted partition to this node.

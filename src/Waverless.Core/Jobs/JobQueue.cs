@@ -91,7 +91,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             BinaryPrimitives.ReadInt32LittleEndian(identity[sizeof(ulong)..])
         );
 
-        // The job id is missing if the idempotency key belongs to a message that is not a job.
+        // Read the job id. There is none if the idempotency key was used for an ordinary message.
         var name = await ReadAsync(home, NameKeyOf(once), ct);
         return new QueuedJob(
             first,

@@ -30,8 +30,8 @@ internal sealed class PartitionDeadlines : IDisposable
     // The deadline for which the timer is set.
     private long _armedMs = long.MaxValue;
 
-    // The next sweep starts at the earlier of these two times. _committedMs is the earliest deadline that
-    // was committed since the last sweep began.
+    // The next sweep reads deadlines from _fromMs onward, or from _committedMs if that is earlier.
+    // _committedMs is the earliest deadline that was committed since the last sweep began.
     private long _fromMs;
     private long _committedMs = long.MaxValue;
 
@@ -97,8 +97,8 @@ internal sealed class PartitionDeadlines : IDisposable
     /// false.
     /// </summary>
     /// <remarks>
-    /// The delay of the timer is capped, in order to detect clock changes and to support distant
-    /// deadlines.
+    /// The timer's delay is capped, so that clock changes are detected and deadlines far in the future
+    /// do not exceed the timer's range.
     /// </remarks>
     private bool TryBeginSweep()
     {

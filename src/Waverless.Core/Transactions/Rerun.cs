@@ -53,8 +53,8 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             }
             else
             {
-                // Other atomic functions cannot commit while this invocation blocks them, so a
-                // different kind of writer caused the conflict. Give that writer time to finish.
+                // This invocation already has the exclusive right to commit among atomic functions, so
+                // another kind of writer caused the conflict. Give that writer time to finish.
                 await Task.Delay(GetRetryDelay(), runner.DelayClock, bound.Token);
             }
         }

@@ -19,7 +19,7 @@ internal sealed class RequestArgument
 
     private RequestArgument(bool hasRoute) => HasRoute = hasRoute;
 
-    /// <summary>Whether the function has a route of its own.</summary>
+    /// <summary>Whether the function's HTTP trigger specifies a route template.</summary>
     public bool HasRoute { get; }
 
     /// <summary>Reads the route of a method and reports an invalid one.</summary>
@@ -98,9 +98,9 @@ internal sealed class RequestArgument
     }
 
     /// <summary>
-    /// Returns the C# fragment that adds a parameter to a client's request, such as
-    /// <c>Header("name"</c>. Generated clients do not use routes, so they send route values as query
-    /// parameters.
+    /// Returns the start of the C# call that adds a parameter to a client's request. The caller
+    /// completes the argument list. Route values are sent as query parameters, because generated
+    /// clients do not use routes.
     /// </summary>
     public static string InputOf(IParameterSymbol parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";

@@ -47,7 +47,7 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     public long Last => Volatile.Read(ref _last);
 
     /// <summary>
-    /// Counts an entry that was passed to the logger provider, whether or not this buffer keeps it.
+    /// Counts a log entry of the current thread, even if its level is too low for it to be stored.
     /// </summary>
     public void CountEntry() => _linesOfThread.Value++;
 
@@ -69,8 +69,8 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     }
 
     /// <summary>
-    /// Returns the stored entries after <paramref name="number"/>, oldest first. A number beyond the
-    /// newest entry comes from before a restart of the node, so all stored entries are returned.
+    /// Returns the stored entries after <paramref name="number"/>, oldest first. Returns all stored
+    /// entries if the number is higher than that of the newest entry, which happens after a restart.
     /// </summary>
     public List<LogLine> After(long number)
     {

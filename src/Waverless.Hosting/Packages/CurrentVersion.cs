@@ -11,7 +11,7 @@ namespace Waverless.Hosting.Packages;
 /// Content hash of the current version, which is also the name of its zip file.
 /// </param>
 /// <param name="ReplacedHash">
-/// Content hash of the host's own version that the upload replaced. Null if there was none.
+/// Content hash of the host's built-in app version that the upload replaced. Null if there was none.
 /// </param>
 internal sealed record CurrentVersion(string? Hash, string? ReplacedHash)
 {
@@ -23,7 +23,7 @@ internal sealed record CurrentVersion(string? Hash, string? ReplacedHash)
     /// </summary>
     public IReadOnlyList<UploadedVersion>? Versions { get; init; }
 
-    /// <summary>Kept versions with a valid hash.</summary>
+    /// <summary>The stored versions of the app, without entries whose hash is invalid.</summary>
     [JsonIgnore]
     public IReadOnlyList<UploadedVersion> Kept =>
         [.. (Versions ?? [new UploadedVersion(Hash, null)]).Where(version => IsHash(version.Hash))];

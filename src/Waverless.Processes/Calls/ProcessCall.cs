@@ -15,13 +15,13 @@ internal sealed class ProcessCall(
     bool isAsked
 )
 {
-    // Continuations run on other threads, because the thread that sets the answer also reads the
+    // Continuations run on other threads, because the thread that sets the response also reads the
     // frames of all other calls.
     private readonly TaskCompletionSource<Result> _response = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    // Set to 1 when the answer arrives, and reset to 0 when the waiting caller resumes.
+    // Set to 1 when the response arrives, and reset to 0 when the waiting caller resumes.
     private int _hasResponse;
     private CancellationToken _retired;
 
@@ -44,11 +44,11 @@ internal sealed class ProcessCall(
     /// </summary>
     public Task<Result> Response => _response.Task;
 
-    /// <summary>Sets the answer. Further answers have no effect.</summary>
+    /// <summary>Sets the response. Later responses are ignored.</summary>
     public void Complete(Result result)
     {
         // Notify the connection that the caller will probably send another frame soon. Do this before
-        // setting the answer, because the caller can resume immediately afterwards.
+        // setting the response, because the caller can resume immediately afterwards.
         if (isAsked && Interlocked.Exchange(ref _hasResponse, 1) == 0)
         {
             connection.ExpectWriter();
@@ -61,8 +61,8 @@ internal sealed class ProcessCall(
     }
 
     /// <summary>
-    /// Notifies the connection that the caller has resumed after awaiting <see cref="Response"/>. Only
-    /// the first call after the answer arrives has an effect.
+    /// Notifies the connection that the caller has resumed after awaiting <see cref="Response"/>. Has
+    /// an effect only once, after the response has arrived.
     /// </summary>
     public void NotifyResumed()
     {
@@ -73,7 +73,7 @@ internal sealed class ProcessCall(
     }
 
     /// <summary>
-    /// Asks the process to stop the function. The call continues until the process answers. Returns
+    /// Asks the process to stop the function. The call continues until the process responds. Returns
     /// false if the process does not support cancellation.
     /// </summary>
     /// <param name="retired">Cancelled when another version of the app is deployed.</param>

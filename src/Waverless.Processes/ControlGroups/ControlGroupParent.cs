@@ -123,8 +123,9 @@ internal sealed class ControlGroupParent
     /// move the node out of its group if necessary.
     /// </summary>
     /// <remarks>
-    /// Linux requires the parent group to be empty or to be the root group. The root group has no
-    /// <c>cgroup.type</c> file. Enabling a controller does not prove that a group is empty.
+    /// Linux requires the parent group to be empty, unless it is the root group. Only the root group
+    /// has no <c>cgroup.type</c> file. The process list is checked because enabling a controller can
+    /// succeed even if the group is not empty.
     /// </remarks>
     private static bool IsFree(string own) =>
         !File.Exists(Path.Combine(own, "cgroup.type"))

@@ -65,7 +65,8 @@ internal sealed class StandbySource(
     }
 
     /// <summary>
-    /// Returns the standby process, and waits for it if it is starting. Null if there is none.
+    /// Takes the standby process, and waits if the process is still starting. Returns null if there is
+    /// none.
     /// </summary>
     private async Task<ProcessInstance?> TakeAsync(CancellationToken ct)
     {

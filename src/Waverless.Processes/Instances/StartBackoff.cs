@@ -43,8 +43,8 @@ internal sealed class StartBackoff(TimeProvider time)
     }
 
     /// <summary>
-    /// Records that a process has ended unexpectedly. If the process had been working before, the
-    /// delay starts again at 100 ms.
+    /// Records that a process has ended unexpectedly. If the process had been healthy, the restart
+    /// delay is reset to 100 ms.
     /// </summary>
     public void End(string reason, bool wasSound)
     {

@@ -66,7 +66,8 @@ internal sealed class OriginalChannel(
                 OnRejected(frame);
                 return true;
             case Frame.BodyOneofCase.Ping:
-                // The library does not answer pings, so a process that hangs cannot be detected.
+                // The Java library does not support pings, so reply on its behalf. As a result, a hung
+                // process cannot be detected.
                 say(new Frame { Id = frame.Id, Pong = new Pong() });
                 return true;
             case Frame.BodyOneofCase.Drain:
@@ -161,9 +162,9 @@ internal sealed class OriginalChannel(
     }
 
     /// <summary>
-    /// Handles the rejection of a function's request by ending the function's call. A rejected write
-    /// is not answered, because the original Java library treats any answer to a write as success.
-    /// Other rejected requests get an empty answer, which makes the library throw.
+    /// Ends a function's call because one of its requests was rejected. A rejected write gets no
+    /// response, because the original Java library treats any response to a write as success. Other
+    /// rejected requests get an empty response, which makes the library throw.
     /// </summary>
     private void OnRejected(Frame frame)
     {

@@ -286,8 +286,9 @@ internal sealed class CommitApplier
 
     /// <summary>Deletes an expired key and its entry in the deadline list.</summary>
     /// <remarks>
-    /// A key that has been rewritten since the revision in <paramref name="o"/> is kept. Its entry is
-    /// also kept if the deadline is the same. Revision 0 removes only the entry.
+    /// If the key was rewritten after the revision in <paramref name="o"/>, the key is kept. Its entry
+    /// in the list is kept too if the new value has the same deadline. If the revision is 0, only the
+    /// entry is deleted.
     /// </remarks>
     private void Expire(in CommitOperation o)
     {
@@ -388,8 +389,8 @@ internal sealed class CommitApplier
     }
 
     /// <summary>
-    /// Returns false if an event is a duplicate. Writes the deduplication record for the first
-    /// occurrence. Always returns true for events that do not use deduplication.
+    /// Returns false if an event is a duplicate. Otherwise, returns true and, if the event uses
+    /// deduplication, writes its deduplication record.
     /// </summary>
     private bool IsFirst(in CommitOperation o, ulong revision, int ordinal)
     {

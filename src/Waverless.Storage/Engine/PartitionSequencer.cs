@@ -284,8 +284,8 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     }
 
     /// <summary>
-    /// Completes the unanswered commits of the current group with the given result. Called if an
-    /// error occurred before those commits were written.
+    /// Completes the remaining commits of the current group with the given result. Called if an error
+    /// occurred before those commits were written.
     /// </summary>
     private void CompleteRemaining(CommitResult result)
     {

@@ -29,8 +29,8 @@ internal sealed class LogRepair(string folder)
             var saved = Save(damage.Scan.Files, now);
             var report = Report(damage, saved);
 
-            // The LogMark file must be deleted in the last step. While the file exists, the damaged
-            // store cannot be opened, and an interrupted repair can be run again.
+            // Repair the log first and delete the LogMark file last. While that file exists, the
+            // damaged store cannot be opened, and an interrupted repair can be run again.
             Truncate(damage);
 
             // The repaired store needs a higher incarnation number, but the old number may be lost.

@@ -39,7 +39,7 @@ internal readonly record struct ManifestFile(ulong Number, ulong Length)
     {
         if (!ExistsIn(folder))
         {
-            // RocksDB would create a new store in this folder.
+            // Fail now, because RocksDB would otherwise create a new, empty store in this folder.
             throw Damaged(folder, "its file CURRENT is missing");
         }
 

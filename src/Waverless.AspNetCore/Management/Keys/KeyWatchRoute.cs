@@ -71,7 +71,7 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
         CancellationToken ct
     )
     {
-        // Only changes after this snapshot are reported.
+        // The partition's current revision number. Only later changes are reported.
         ulong seen;
         using (var now = await node.Engine.SnapshotAsync(partition, default, ct))
         {

@@ -10,9 +10,7 @@ internal readonly record struct CapabilityCheck
     /// <summary>The result for allowed access.</summary>
     public static CapabilityCheck Granted => default;
 
-    /// <summary>
-    /// Error message with the key, the operation and the manifest lines. Null if access is allowed.
-    /// </summary>
+    /// <summary>Error message that explains why access is denied. Null if access is allowed.</summary>
     public string? Denial { get; }
 
     /// <summary>Whether access is allowed.</summary>

@@ -3,15 +3,15 @@ using Waverless.Kv;
 namespace Waverless.Entities.Storing;
 
 /// <summary>
-/// Changes an entity and its index entries in one commit. The commit requires that the entity has
-/// not changed since it was read. Otherwise, the change starts again.
+/// Changes an entity and its index entries in one commit. If another commit changes the entity after it
+/// was read, the operation is retried.
 /// </summary>
 /// <param name="store">Store of the entity.</param>
 /// <param name="key">Key of the entity.</param>
 internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     where T : class, IEntity<T>
 {
-    // A batch kept for reuse from an earlier change. Its buffers are large enough for most entities.
+    // A batch from an earlier change, kept so that the next change can reuse its buffers.
     private static KvBatch? _spare;
 
     private readonly KvBatch _batch = Interlocked.Exchange(ref _spare, null) ?? new KvBatch();

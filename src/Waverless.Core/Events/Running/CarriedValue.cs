@@ -26,9 +26,9 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     public bool WasRead { get; private set; }
 
     /// <summary>
-    /// Returns the value that was sent with the event. Returns null unless this is the function's
-    /// first request and <paramref name="asked"/> is the event's key. The caller must then read the
-    /// key from the partition's owner.
+    /// Returns the value that was sent with the event, if this is the function's first request and
+    /// <paramref name="asked"/> is the event's key. Otherwise, returns null, and the caller must read
+    /// the key from the partition's owner.
     /// </summary>
     public KvRead? Take(KvKey asked, IBufferWriter<byte> into)
     {

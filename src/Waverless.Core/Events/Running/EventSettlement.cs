@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Handles the outcome of an event that has run: the event completes, runs again later, is parked
-/// or becomes a dead letter.
+/// Handles the outcome of an event that has run. The event completes, runs again later, becomes a dead
+/// letter, or is parked (held until a user replays or drops it).
 /// </summary>
 internal sealed partial class EventSettlement(
     EventParts parts,

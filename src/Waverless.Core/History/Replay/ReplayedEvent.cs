@@ -12,8 +12,8 @@ namespace Waverless.History;
 internal static class ReplayedEvent
 {
     /// <summary>
-    /// Creates the event with the given input. Returns null if the invocation was not started by an
-    /// event.
+    /// Recreates the event that started a recorded invocation, with the given input. Returns null if no
+    /// event started the invocation.
     /// </summary>
     public static PendingEvent? Of(HistoryEntry entry, Payload input, PartitionId home)
     {

@@ -12,9 +12,9 @@ internal readonly record struct ForwardedCall(
 )
 {
     /// <summary>
-    /// Returns the result to report after a retry, normally <paramref name="later"/>. If the retry
-    /// was rejected, <see cref="InDoubtResult"/> takes precedence when it is set. A rejection would wrongly
-    /// imply that the call had no effect.
+    /// Returns the result to report after a retry, normally <paramref name="later"/>. Returns
+    /// <see cref="InDoubtResult"/> instead if it is set and the retry was rejected, because a rejection
+    /// would wrongly imply that the call had no effect.
     /// </summary>
     public InvocationResult Resolve(InvocationResult later) =>
         InDoubtResult is { } doubt && IsRejection(later.Status) ? doubt : later;

@@ -27,8 +27,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     /// <summary>Unregisters a wait for a remote call.</summary>
     /// <param name="wait">The wait.</param>
     /// <param name="hasTimedOut">
-    /// Whether the call timed out. If true, the waiting invocation and its callers keep the wait
-    /// for use in their error messages.
+    /// Whether the call timed out. If true, the wait remains the <c>WaitReason</c> of the invocation
+    /// and its callers, so that their error messages can describe it.
     /// </param>
     public void End(RemoteCallWait wait, bool hasTimedOut)
     {

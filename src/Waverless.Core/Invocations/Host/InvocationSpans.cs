@@ -102,7 +102,8 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     /// <see cref="Activity.Current"/> if it matches <paramref name="trace"/>.
     /// </summary>
     /// <remarks>
-    /// Samplers then treat the parent as local, and skip the span if the parent is not sampled.
+    /// With the current activity's context, samplers treat the parent as local. They skip the span if
+    /// the parent is not sampled.
     /// </remarks>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around

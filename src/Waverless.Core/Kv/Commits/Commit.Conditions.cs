@@ -80,8 +80,8 @@ public sealed partial class Commit
     /// </summary>
     /// <param name="allowed">Maximum number of timers and of delayed messages.</param>
     /// <param name="isReserve">
-    /// Whether the limit includes the capacity reserved for triggered functions. Determines the
-    /// rejection: <see cref="CommitRejection.StorageFull"/> if true,
+    /// Whether the limit includes the capacity reserved for triggered functions. A commit that exceeds
+    /// the limit is rejected with <see cref="CommitRejection.StorageFull"/> if true, and with
     /// <see cref="CommitRejection.Overloaded"/> if false.
     /// </param>
     internal void LimitDeferred(DeferredCounts allowed, bool isReserve)

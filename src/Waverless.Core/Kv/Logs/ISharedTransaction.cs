@@ -14,8 +14,8 @@ internal interface ISharedTransaction
     TransactionFailure? Failure { get; }
 
     /// <summary>
-    /// Completes when the database has answered the last statement. Do not close the connection earlier,
-    /// because that could cancel a commit that waits for a standby server.
+    /// Completes when the database has responded to the last statement. Do not close the connection
+    /// earlier, because closing could cancel a commit that is waiting for a standby server.
     /// </summary>
     Task WhenIdle { get; }
 

@@ -9,7 +9,7 @@ internal enum Measure : byte
     Run = 0,
 
     /// <summary>
-    /// Additional time of a cold start in microseconds. It is measured for whole apps.
+    /// Additional time of a cold start in microseconds. Measured per app, not per function.
     /// </summary>
     ColdStart = 1,
 

@@ -42,8 +42,8 @@ internal sealed class AppDemand
         var old = Math.Pow(0.5, seconds / HalfLifeSeconds);
         Concurrency = (Concurrency * old) + (busy * (1 - old));
 
-        // Idleness is not derived from the run statistics, because they do not include requests that
-        // the app's own HTTP server answers.
+        // The run statistics cannot show whether the app is idle, because they omit requests that the
+        // app's own HTTP server handles.
         var isUsed = app.Warmth.TakeUse() || app.Active > 0;
         IdleSeconds = isUsed ? 0 : IdleSeconds + seconds;
     }

@@ -70,8 +70,8 @@ internal sealed class AppWarmth
     }
 
     /// <summary>
-    /// Returns whether the app may be prewarmed again. Returns true at most once per interval of
-    /// <paramref name="ticks"/>, even for concurrent callers.
+    /// Returns whether instances of the app may be started in advance now. Returns true at most once
+    /// every <paramref name="ticks"/> timestamp ticks, even for concurrent callers.
     /// </summary>
     public bool TryBeginPrewarm(long now, long ticks)
     {

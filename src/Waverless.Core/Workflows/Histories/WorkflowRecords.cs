@@ -122,7 +122,9 @@ internal sealed class WorkflowRecords(string function, string id)
     /// <summary>Removes the complete history.</summary>
     public void RemoveAll() => RemoveFrom(0);
 
-    /// <summary>Makes <see cref="WriteTo"/> write all records, so that they get an expiry time.</summary>
+    /// <summary>
+    /// Makes <see cref="WriteTo"/> write unchanged records too, so that all records get an expiry time.
+    /// </summary>
     public void Rewrite() => _unchanged = 0;
 
     /// <summary>Adds the changes to a commit.</summary>

@@ -410,8 +410,9 @@ internal sealed partial class WorkflowRun(
             : $"{failure.GetType().Name}: {failure.Message}";
 
     /// <summary>
-    /// Returns the newest step that is waiting for the named event. The workflow may have abandoned
-    /// older steps with <c>Task.WhenAny</c>. If several steps began together, returns the first.
+    /// Returns the newest step that is waiting for the named event, because the workflow may have
+    /// abandoned older steps with <c>Task.WhenAny</c>. If several steps began together, returns the
+    /// first.
     /// </summary>
     private OpenStep? FindWaitingStep(string name) =>
         _open

@@ -29,7 +29,7 @@ internal static class ResponseBinding
         typeof(ValueTask<>),
     ];
 
-    /// <summary>Returns the conversion for a return type.</summary>
+    /// <summary>Returns a delegate that converts return values of a type to invocation results.</summary>
     /// <exception cref="SignatureException">The return type is not supported.</exception>
     public static ResponseBinder For(Type returned)
     {

@@ -79,8 +79,8 @@ internal static class RouteSyntax
     }
 
     /// <summary>
-    /// Returns the position of the brace that closes a parameter. Constraints such as regular
-    /// expressions contain doubled braces.
+    /// Returns the position of the brace that closes a parameter, or -1 if there is none. Skips doubled
+    /// braces, which are escaped braces in constraints such as regular expressions.
     /// </summary>
     private static int EndOf(string route, int open)
     {
