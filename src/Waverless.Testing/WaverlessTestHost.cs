@@ -57,7 +57,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<TestMessage> Messages => _session.Recorder.Messages;
 
-    /// <summary>Failures and crashes that the test plans.</summary>
+    /// <summary>Injects failures and crashes for a test.</summary>
     public TestFaults Faults => _session.Recorder.Faults;
 
     /// <summary>Events that have failed and will not be retried.</summary>

@@ -24,7 +24,7 @@ internal sealed record OwnRoute(
     /// <summary>The complete route, beginning with a slash.</summary>
     public string Path { get; } = Trigger.PathOf(Function);
 
-    /// <summary>HTTP methods of the requests.</summary>
+    /// <summary>HTTP methods that the route accepts. A GET route also accepts HEAD.</summary>
     public IReadOnlyList<string> Methods { get; } =
         Trigger.Verb == HttpVerb.Get ? [HttpMethods.Get, HttpMethods.Head] : [Trigger.Method];
 

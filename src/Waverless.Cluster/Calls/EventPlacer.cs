@@ -15,9 +15,9 @@ namespace Waverless.Cluster.Calls;
 /// is excluded by the function's affinity.
 /// </para>
 /// <para>
-/// The remote function's commit also completes the event, unless the event is already complete. If
-/// the remote node is lost, another node runs the event. If the function exceeds its deadline, this
-/// node waits for the function to end.
+/// When an event runs remotely, the function's commit also completes the event, unless the event is
+/// already complete. If the remote node is lost, another node runs the event. If the function exceeds
+/// its deadline, this node waits for the function to end.
 /// </para>
 /// </remarks>
 internal sealed class EventPlacer(

@@ -84,7 +84,7 @@ internal sealed class LockRequests(
                 );
             }
 
-            // The partition has moved in the meantime.
+            // The lock was not granted, because this node no longer owns the partition.
             return PeerCodec.Refuse(
                 partitions.FindRefusal(request.Target)
                     ?? new Refusal { Code = Refusal.Types.Code.NotReady }

@@ -67,7 +67,9 @@ internal sealed class Exchanges(
         }
     }
 
-    /// <summary>Exchanges views with seeds that this node has not reached yet.</summary>
+    /// <summary>
+    /// Exchanges member lists with the seed nodes that this node has not reached yet.
+    /// </summary>
     private void Join()
     {
         var unmet = new List<NodeAddress>();

@@ -106,7 +106,8 @@ internal sealed class Messenger(
             var message = Compose() with { Updates = news, Loads = loads };
             output.Send(to, kind, MembershipCodec.Encode(message));
 
-            // Only the first message requests a response.
+            // Send any further messages as replies, so that only the first message requests a
+            // response.
             kind = ClusterMessages.ExchangeReply;
             news.Clear();
             loads.Clear();

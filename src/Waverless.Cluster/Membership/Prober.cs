@@ -89,8 +89,8 @@ internal sealed class Prober(
     /// node.
     /// </summary>
     /// <remarks>
-    /// If the record marks that node as not alive or has a higher boot number, the response
-    /// includes the record. The pinging node can then refute it.
+    /// The response includes this record if the record marks the pinging node as not alive, or has a
+    /// higher boot number than the ping. The pinging node can then refute the record.
     /// </remarks>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(
@@ -337,7 +337,8 @@ internal sealed class Probe(ulong sequence, MemberRecord target, TimeSpan sentAt
     public bool IsIndirect { get; set; }
 
     /// <summary>
-    /// Number of nodes that were asked for an indirect probe and have not reported anything.
+    /// Number of nodes that were asked to probe the target and have not sent a NACK (negative
+    /// acknowledgement).
     /// </summary>
     public int MissingNacks { get; set; }
 

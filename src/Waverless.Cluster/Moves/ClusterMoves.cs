@@ -207,8 +207,8 @@ internal sealed class ClusterMoves
         }
         catch (OperationCanceledException)
         {
-            // This node is stopping. Another node that is waiting for this node to leave will mark it
-            // as left, once this node is down and has no shards.
+            // This node is stopping. If another node is waiting for the departure, that node records
+            // it after this node is down and has no shards.
         }
     }
 }

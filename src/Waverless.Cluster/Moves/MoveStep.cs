@@ -43,8 +43,8 @@ internal enum MoveStep
     Deleted,
 
     /// <summary>
-    /// The source node has deleted all data of a moved shard, and the record that made the shard
-    /// reject commits.
+    /// The source node has deleted all data of a moved shard. It has also deleted the shard's fence,
+    /// the record that made the shard reject commits.
     /// </summary>
     SourceUnfenced,
 

@@ -12,7 +12,7 @@ namespace Waverless.History;
 /// <remarks>
 /// A record has four parts:
 /// 1. A <see cref="HistoryRecordHeader"/>.
-/// 2. Length-prefixed (LEB128) values: app, function, key, version, method, path, caller, repeated
+/// 2. Length-prefixed (LEB128) values: app, function, key, version, method, path, caller, replayed
 /// invocation, error and the event's app.
 /// 3. The event's partition, revision and ordinal, unless the event's app is empty.
 /// 4. The input, the output and the log lines.

@@ -82,7 +82,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
 
     /// <summary>
     /// Records in a commit that a job will be retried after a failed attempt. If the job's event is
-    /// parked until a user replays or drops it, the job is marked as failed instead.
+    /// parked (it waits for a user to replay or drop it), marks the job as failed instead.
     /// </summary>
     public void Retrying(
         Commit commit,
@@ -235,8 +235,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     /// <inheritdoc cref="Put(Commit, JobTag, Job)"/>
     public void Put(Commit commit, string key, Job job)
     {
-        // A job that was cancelled before it started still has a queued message. Keep the status until
-        // that message is due.
+        // A job that was cancelled before it started still has a queued message. The job's status
+        // must not expire before that message is due.
         var isOver = job.HasEnded && job.StartedAt is not null;
         var kept = isOver || job.State == JobState.Failed ? retention : JobLimits.ActiveRetention;
         var wait = (job.DueAt ?? default).ToUnixTimeMilliseconds() - NowMs;

@@ -29,8 +29,8 @@ internal sealed class DeadlockDetector(
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// A deadlock check includes the other nodes of the cluster each time the oldest wait has lasted this
-    /// many more checks.
+    /// Number of local deadlock checks per cluster-wide check. The checks are counted from the start
+    /// of the oldest wait.
     /// </summary>
     public const int ChecksPerCluster = 4;
 
@@ -242,7 +242,8 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // The most recent wait is ended, because its invocation has probably done the least work.
+        // End the most recent wait in the cycle, because its invocation has probably done the least
+        // work.
         var victim = waits.FindLast(wait => circle.Exists(step => step.Wait == wait))!;
         return (victim, $"Deadlock: {string.Join("; ", text)}.");
     }

@@ -5,8 +5,8 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Contains the keys and ranges that a run has read. They become conditions of its commit, which
-/// takes effect only if the data has not changed since.
+/// Contains the keys and ranges that one run of a function has read. They become conditions of the
+/// run's commit, which takes effect only if the data has not changed since.
 /// </summary>
 internal sealed class ReadSet(FunctionAddress function)
 {
@@ -46,8 +46,8 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // The key was read before. Replace the earlier state only if it records just that the key
-            // exists, because the new state may also include the revision.
+            // The key was read before. Keep the earlier mark, unless it only records that the key
+            // exists. The new mark may be more precise, because it can include the revision.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

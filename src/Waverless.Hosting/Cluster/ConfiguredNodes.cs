@@ -14,8 +14,8 @@ namespace Waverless.Hosting.Cluster;
 /// </summary>
 internal sealed class ConfiguredNodes
 {
-    // Maps line numbers in parser errors to configuration paths. Configuration values have no line
-    // numbers, so the parser receives an index into this list instead.
+    // Configuration values have no line numbers, so the parser receives an index into this list as
+    // the line number. The list maps the line number of an error back to a configuration path.
     private readonly List<string> _paths = [];
 
     private ConfiguredNodes() { }

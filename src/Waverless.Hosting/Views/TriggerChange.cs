@@ -40,9 +40,9 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     public static ViewQuery ForNode(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
 
     /// <summary>
-    /// Creates a query for the trigger state of each node. Each node first waits up to <see
-    /// cref="ApplyTimeout"/> for the cluster-wide pause or resume command with revision <paramref
-    /// name="said"/>.
+    /// Creates a query for the trigger state of each node. <paramref name="said"/> is the revision of
+    /// a cluster-wide pause or resume command. Each node first waits until it has applied that
+    /// command, but no longer than <see cref="ApplyTimeout"/>.
     /// </summary>
     public static ViewQuery ForCluster(ulong said) => ViewQuery.Empty.With(Revision, $"{said}");
 
@@ -65,8 +65,8 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                // The time limit has passed. The answer shows that the node has not applied the
-                // change yet.
+                // The wait has timed out. The response shows that the node has not applied the change
+                // yet.
             }
         }
 

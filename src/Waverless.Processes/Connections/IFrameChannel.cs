@@ -42,7 +42,9 @@ internal interface IFrameChannel : IDisposable
     /// </summary>
     void ExpectWriter();
 
-    /// <summary>Signals that an expected writer has resumed.</summary>
+    /// <summary>
+    /// Signals that a caller that was announced with <c>ExpectWriter</c> has resumed.
+    /// </summary>
     void OnWriterResumed();
 
     /// <summary>

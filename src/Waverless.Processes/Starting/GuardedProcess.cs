@@ -12,8 +12,8 @@ namespace Waverless.Processes.Starting;
 internal sealed class GuardedProcess : IDisposable
 {
     /// <summary>
-    /// Maximum time to wait for the end of the output. A child process that has left the session
-    /// and is not in a control group can keep the output open.
+    /// Maximum time to wait for the end of the output. A child process can keep the output open if it
+    /// has left the Unix session and is not in a control group.
     /// </summary>
     private static readonly TimeSpan _outputTimeout = TimeSpan.FromSeconds(2);
 

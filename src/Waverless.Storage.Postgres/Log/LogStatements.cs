@@ -103,7 +103,8 @@ internal static class LogStatements
         RETURNING checkpoint
         """;
 
-    // The row lock blocks the start of a new epoch or checkpoint, but not commits in the current epoch.
+    // Selects and locks the partition's row if its epoch and checkpoint number still match. The lock
+    // blocks the start of a new epoch or checkpoint, but not commits in the current epoch.
     private const string Current = """
         WITH mine AS (
             SELECT id FROM wv_partition WHERE id = $1 AND epoch = $2 AND checkpoint = $3

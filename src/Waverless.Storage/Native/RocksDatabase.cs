@@ -275,7 +275,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
                 return NativeFailure.Take(error);
             }
 
-            // This is a lower bound: concurrent writes may have advanced the log further.
+            // The sum is a lower bound for the log's last sequence number, because concurrent writes
+            // may have advanced the log further.
             Mark?.Advance(before + RecordBatch.CountOf(batch), sync);
             return null;
         }
@@ -443,8 +444,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     /// Syncs the write-ahead log and records its last sequence number in <see cref="Mark"/>.
     /// </summary>
     /// <remarks>
-    /// If the log is shorter at the next start, it counts as damaged, even after an operating system
-    /// crash.
+    /// If the log ends before that sequence number at the next start, the log counts as damaged, even
+    /// after an operating system crash.
     /// </remarks>
     private void CompleteMark()
     {

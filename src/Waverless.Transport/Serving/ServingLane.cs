@@ -13,8 +13,8 @@ internal sealed class ServingLane : IFrameSink
     private const int PooledMax = 256;
 
     /// <summary>
-    /// A reply is written immediately if the number of other running requests is below this value.
-    /// Otherwise, the reply may be batched with later replies.
+    /// A reply is written immediately if fewer than this many other requests are running. Otherwise,
+    /// the reply may be batched with later replies.
     /// </summary>
     private const int UnbatchedMax = 1;
 

@@ -7,9 +7,9 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Wasi;
 
 /// <summary>
-/// WASI functions for the standard streams. A command reads the payload from standard input and
-/// writes its result to standard output. The standard output of other guests, and the standard
-/// error of all guests, is written to the log.
+/// WASI functions for the standard streams. A WASI command module reads the payload from standard
+/// input and writes its result to standard output. All other output is written to the log, including
+/// the standard output of other modules.
 /// </summary>
 internal static class WasiStreams
 {

@@ -23,7 +23,10 @@ internal sealed class ManagementGuard(
     /// <summary>Records requests that change something. Null if there is no audit log.</summary>
     public AuditRecorder? Audit { get; init; }
 
-    /// <summary>The host's sign-in, for requests without a key. Null if it is not used.</summary>
+    /// <summary>
+    /// Applies the host's authorization policies to requests without an API key. Null if sign-in is
+    /// not used.
+    /// </summary>
     public SignIn? SignIn { get; init; }
 
     private readonly Caller _loopback = new(Caller.Loopback, options.LoopbackRole);
@@ -130,7 +133,7 @@ internal sealed class ManagementGuard(
         !_keys.IsEmpty && ApiKeys.Of(context.Request) is not null;
 
     /// <summary>
-    /// Identifies the caller. Returns the reason for the refusal, or null if the caller is known.
+    /// Identifies the caller. Returns the error response, or null if the caller is known.
     /// </summary>
     private Problem? Identify(HttpContext context, out Caller? caller)
     {

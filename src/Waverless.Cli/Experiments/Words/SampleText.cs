@@ -27,7 +27,8 @@ internal static class SampleText
         var at = 0;
         for (var count = 1; at < bytes; count++)
         {
-            // The word of rank r has a probability of about 1/r.
+            // Zipf distribution: the probability of the word at rank r is roughly proportional to
+            // 1/r.
             var word = words[(int)Math.Pow(Vocabulary, random.NextDouble()) - 1].AsSpan();
             word = word[..Math.Min(word.Length, bytes - at)];
             word.CopyTo(text.AsSpan(at));

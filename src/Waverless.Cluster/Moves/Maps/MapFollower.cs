@@ -123,7 +123,7 @@ internal sealed class MapFollower(
         }
         catch (StorageException)
         {
-            // The metadata is unavailable. The loops that follow the metadata log this error.
+            // The metadata is unavailable. The loops that watch the metadata already log this error.
         }
     }
 

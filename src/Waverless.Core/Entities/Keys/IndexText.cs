@@ -13,8 +13,8 @@ internal static class IndexText
     /// <summary>Maximum length of the encoded text without the hash, in bytes.</summary>
     public const int BytesMax = 100;
 
-    // Characters from U+0000 to U+0022 are written as Escape, followed by their code plus
-    // EscapedOffset.
+    // Each character from U+0000 to U+0022 is written as two bytes: Escape, and then the character's
+    // code plus EscapedOffset.
     private const byte Escape = (byte)'"';
     private const int EscapedOffset = 0x30;
     private const byte TruncationMark = (byte)'~';

@@ -92,8 +92,9 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                     [
                         .. prefix.Written,
                         .. limit.Value.AsSpan(0, limit.Value.Length - 1),
-                        // An encoded value ends with the byte End. Keeping End puts the bound before
-                        // all index entries with that value. End + 1 puts the bound after them.
+                        // Each encoded value ends with the byte End. A bound that ends with End sorts
+                        // before all index entries with that value. A bound that ends with End + 1
+                        // sorts after them.
                         isAfter ? (byte)(IndexValue.End + 1) : IndexValue.End,
                     ]
             );

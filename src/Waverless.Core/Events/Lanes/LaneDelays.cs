@@ -17,8 +17,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
     // Sizes of the messages that were passed to the lane and whose records are not deleted yet.
     private readonly Dictionary<(ulong Revision, int Ordinal), int> _delivered = [];
 
-    // Messages that were committed, and were already due, while a page of messages was being read
-    // from disk. That page may not contain them.
+    // Due messages that were committed while a page was being read from disk. That page may not
+    // contain them.
     private readonly List<PendingEvent> _arrived = [];
     private readonly int _deliveredMax = parts.Bounds.LaneDelayedMax;
     private readonly int _bytesMax = parts.Bounds.LaneBytesMax;
@@ -92,8 +92,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
 
             if (pending.Position.DueMs > parts.NowMs)
             {
-                // The clock was set back. Read all messages again and skip those that are already
-                // in the lane.
+                // The clock was set back. Read all delayed messages from disk again, and skip those
+                // that are already in the lane.
                 _floor = default;
                 ScheduleRead(pending.Position.DueMs);
                 return;
@@ -290,8 +290,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
 
         if (page is { IsLast: false, Events.Count: 0 })
         {
-            // The page that was read from disk contains only unreadable records. Skip them, unless
-            // the last one is not due yet.
+            // No record of this page could be decoded. Skip the page, unless its last record is not
+            // due yet.
             reachedRest = page.Last.DueMs > _cutoffMs;
             _floor = reachedRest ? _floor : page.Last;
         }

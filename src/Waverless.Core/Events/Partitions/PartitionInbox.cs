@@ -41,7 +41,7 @@ internal sealed class PartitionInbox : IDisposable
     public PartitionOwnership Ownership { get; }
 
     /// <summary>
-    /// Whether events are prevented from starting, because another node takes over the partition.
+    /// Whether new events may not start, because another node is taking over the partition.
     /// </summary>
     public bool IsHeld => _isHeld || Ownership.HasEnded;
 
@@ -181,8 +181,9 @@ internal sealed class PartitionInbox : IDisposable
         {
             try
             {
-                // Another commit may have emptied the completion buffer. The loop must still
-                // continue, because events that complete during this flush do not start a new flush.
+                // TakeInto returns null if another commit has taken all completions. Continue the
+                // loop anyway, because events that complete during this flush do not start a new
+                // flush.
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {

@@ -76,9 +76,8 @@ internal static class RecordedTarget
     }
 
     /// <summary>
-    /// Masks the values of sensitive fields in a recorded query string. The same values are also
-    /// masked in the path. Route values are covered too, because the recorded query string includes
-    /// them.
+    /// Masks the values of sensitive fields in a recorded query string, and the same values in the
+    /// path. This includes route values, because they are recorded in the query string.
     /// </summary>
     public static string Mask(string target, SensitiveFields sensitive)
     {

@@ -3,7 +3,7 @@ using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
 
-/// <summary>A call in the queue for a guest thread.</summary>
+/// <summary>A queued call that waits for a guest thread (a thread that runs function code).</summary>
 internal sealed class GuestCall(DeployedFunction function, FunctionCall call, FunctionRunner runner)
     : TaskCompletionSource<InvocationResult>(TaskCreationOptions.RunContinuationsAsynchronously),
         IThreadWork

@@ -10,7 +10,7 @@ namespace Waverless.Invocations;
 /// </summary>
 internal sealed class WindowSavepoint(EventWindow window)
 {
-    // Previous values of the keys that the event has written.
+    // Previous values of the keys that were written for the current event.
     private readonly Dictionary<KvKey, (bool WasThere, byte[]? Value)> _overwritten = [];
     private CommitMark _mark;
     private int _messages;
@@ -18,9 +18,8 @@ internal sealed class WindowSavepoint(EventWindow window)
     private int _event = EventWindow.AllEvents;
 
     /// <summary>
-    /// Sets the savepoint before the first write for the current event. Call this method before
-    /// adding writes. Returns false if the event has failed. The caller must then ignore the
-    /// writes.
+    /// Call this method before adding writes. The first call for each event sets the savepoint.
+    /// Returns false if the current event has failed. The caller must then ignore the writes.
     /// </summary>
     public bool Begin(Commit commit, int messages)
     {

@@ -317,8 +317,8 @@ internal sealed class CommitPipeline(
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            // Skip the size check when an expired key is deleted. The key was checked when it was written,
-            // and the limits may have changed since.
+            // Skip system keys and deletions of expired keys. An expired key was checked when it was
+            // written, and the size limits may have changed since.
             var isPlatforms = operation.Area == KeyArea.System || operation.Tag == CommitTag.Expire;
             if (!operation.Tag.HasArea() || isPlatforms)
             {

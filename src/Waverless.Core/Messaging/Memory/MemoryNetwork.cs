@@ -244,8 +244,8 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     }
 
     /// <summary>
-    /// Closes the connections to a silent node after a while, unless the node responds again in the
-    /// meantime.
+    /// Closes the connections to an unresponsive node after <c>SilenceTimeout</c>, unless the node
+    /// resumes before then.
     /// </summary>
     private void ScheduleDisconnect(MemoryTransport silent)
     {

@@ -14,9 +14,9 @@ namespace Waverless.Runtime.Managed;
 /// the platform or its services. The number of these delegates is limited.
 /// </para>
 /// <para>
-/// There are two exceptions. A delegate that blocks its thread delays the end of the invocation,
-/// because .NET cannot abort it. A delegate that was started by an event is awaited even after its
-/// deadline. Otherwise, a retry of the event could run at the same time.
+/// In two cases, the invocation waits for the delegate. A delegate that blocks its thread cannot be
+/// aborted in .NET. A delegate that was started by an event is awaited even after its deadline, so
+/// that a retry of the event cannot run at the same time.
 /// </para>
 /// </remarks>
 internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction[] functions)

@@ -7,8 +7,8 @@ internal sealed class WorkflowTimeline
 {
     private readonly List<WorkflowStep> _steps = [];
 
-    // _places maps each step number to its index in _steps. _waits lists the steps that are still
-    // waiting for an event.
+    // _stepIndexes maps each step number to its index in _steps. _waits lists the steps that are
+    // still waiting for an event.
     private readonly Dictionary<long, int> _stepIndexes = [];
     private readonly List<(int Place, int After)> _waits = [];
 

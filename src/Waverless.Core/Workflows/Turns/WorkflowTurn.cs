@@ -253,8 +253,8 @@ internal sealed partial class WorkflowTurn(
     }
 
     /// <summary>
-    /// Adds the workflow's new status to the turn's commit. The workflow is either still unfinished,
-    /// has ended, or restarts with <c>ContinueAsNew</c>.
+    /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or
+    /// about to restart with <c>ContinueAsNew</c>.
     /// </summary>
     private void Conclude(bool isPaused)
     {
