@@ -41,7 +41,8 @@ internal sealed class NodeLossNotifier
                 _bootIds[member.Id] = member.Boot;
             }
 
-            // Requests whose target node was unknown when they began (Life is 0) are not cancelled.
+            // A BootId of 0 means that the target node was unknown when the request began. Such
+            // requests are not cancelled.
             gone =
             [
                 .. _watches.Where(waiting =>

@@ -42,8 +42,8 @@ internal sealed class ClusterCatalog(
     public NodeId Self => _self;
 
     /// <summary>
-    /// Whether this node is preparing an app version. A deployment that this node started can wait for
-    /// the preparation beyond the phase timeout.
+    /// Whether this node is preparing an app version. A deployment that this node started can extend
+    /// its timeout until the preparation ends.
     /// </summary>
     public bool IsPreparing => _isPreparing;
 
@@ -117,8 +117,8 @@ internal sealed class ClusterCatalog(
 
     private async Task FollowAsync(CancellationToken ct)
     {
-        // The catalog scans below find all changes up to this position. The watch that starts at this
-        // position finds all later changes.
+        // Get the catalog's current position first. The scans below find all changes up to that
+        // position, and the watch finds all later changes.
         var position = await catalog.RegisterAsync(self, ct);
         await foreach (var (key, text) in catalog.AcksAsync(ct))
         {

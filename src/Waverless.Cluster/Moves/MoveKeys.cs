@@ -7,8 +7,8 @@ internal static class MoveKeys
     public const string Map = "map";
 
     /// <summary>
-    /// Key that is written together with the first placement map of a new cluster. The key is missing
-    /// if the metadata was lost and the nodes have restored the placement map.
+    /// Key that marks the metadata as created together with the cluster. The key is missing if the
+    /// nodes restored the placement map after the metadata was lost.
     /// </summary>
     public const string Founded = "founded";
 
@@ -25,8 +25,8 @@ internal static class MoveKeys
     /// placement map.
     /// </summary>
     /// <remarks>
-    /// A shard move fails if its source or target node registers again. A node uses this to abort an
-    /// unfinished move before it deletes the partitions of that move.
+    /// A shard move fails if its source or target node registers again. A node therefore registers
+    /// again to abort an unfinished move before it deletes that move's partitions.
     /// </remarks>
     public static string RegistrationOf(NodeId node) => "greeting/" + node;
 }

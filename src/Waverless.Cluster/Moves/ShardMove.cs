@@ -30,8 +30,8 @@ internal sealed class ShardMove(
     private long _closedSince;
 
     /// <summary>
-    /// Whether too many records changed during the copy. The next attempt must close the shards
-    /// first.
+    /// Whether too many records changed during the copy. If so, the next attempt must close the
+    /// shards before it starts to copy.
     /// </summary>
     public bool HasOverflowed => _partitions.Exists(partition => partition.HasOverflowed);
 
@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // Close the shards so that ShardKeeper reopens them. Only reopening resumes the events that
-        // the move has paused.
+        // The move may have paused the shards' events, and they resume only when the shards are
+        // reopened. Close the shards, so that ShardKeeper reopens them.
         Close();
     }
 
@@ -274,9 +274,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read the target node's state before the placement map. Once the target is leaving the
-        // cluster, this move can no longer change the map, so the map then shows the move's final
-        // outcome.
+        // Read the target node's state before the placement map. A move to a node that is leaving
+        // cannot change the map. If the target is leaving, the map that is read next therefore shows
+        // the final outcome of this move.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -310,9 +310,8 @@ internal sealed class ShardMove(
         {
             if (await store.GetRegistrationAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
-                // The move can no longer succeed, because the source or target node has registered
-                // again. The placement map update requires the registrations from the start of the
-                // move.
+                // The map update succeeds only if both nodes still have the registrations that they
+                // had when the move started.
                 throw new MoveFailedException(
                     $"node {greeting.Node} registered again during the move"
                 );

@@ -9,7 +9,7 @@ namespace Waverless.Cluster.Placement;
 /// </summary>
 /// <param name="self">The id of this node.</param>
 /// <param name="coordinator">
-/// The node that owns the cluster's metadata, regardless of the map.
+/// The node that owns the cluster's metadata, unless the map names another node.
 /// </param>
 /// <param name="map">The initial placement map.</param>
 internal sealed class PartitionOwners(NodeId self, NodeId coordinator, PlacementMap map)
@@ -67,7 +67,8 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
 
     /// <summary>
     /// A counter that changes before another node can take over one of this node's partitions.
-    /// Comparing the counter is cheaper than calling <see cref="IsServed"/>.
+    /// Callers compare the counter before and after a read, which is cheaper than a second call to
+    /// <see cref="IsServed"/>.
     /// </summary>
     public int Changes => _changes;
 

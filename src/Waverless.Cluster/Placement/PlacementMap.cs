@@ -6,7 +6,8 @@ namespace Waverless.Cluster.Placement;
 
 /// <summary>
 /// Assigns an owner to each shard. Among maps with the same <see cref="History"/>, a newer map has a
-/// higher epoch. A request that is based on an older map is answered with the newer map. Immutable.
+/// higher epoch. If a node receives a request that is based on an older map, the node responds with
+/// its newer map. Immutable.
 /// </summary>
 internal sealed class PlacementMap
 {

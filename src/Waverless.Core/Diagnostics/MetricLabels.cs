@@ -87,8 +87,8 @@ internal sealed class MetricLabels
     }
 
     /// <summary>
-    /// Returns the measurements of a gauge by app. Apps without their own label are combined into
-    /// one measurement. An app with the value 0 does not get its own label.
+    /// Returns the measurements of a gauge by app. Apps without their own label are combined into one
+    /// measurement. No new label is assigned to an app whose value is 0.
     /// </summary>
     /// <param name="values">Values of each app.</param>
     /// <param name="join">Combines two values, for example by adding them.</param>

@@ -47,7 +47,7 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         TValue value
     ) => Filter(field, Comparison.Equal, value);
 
-    /// <summary>Not supported, because an index cannot answer a "not equal" query.</summary>
+    /// <summary>Not supported, because indexes cannot be used for "not equal" queries.</summary>
     /// <param name="field">The property.</param>
     /// <param name="value">The value.</param>
     [Obsolete("Indexes do not support '!='. Use < and > in two queries.", error: true)]

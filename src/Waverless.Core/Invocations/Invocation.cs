@@ -28,7 +28,7 @@ public sealed class Invocation
     public required int FunctionIndex { get; init; }
 
     /// <summary>
-    /// Home partition of the invocation. An atomic function commits in this partition.
+    /// Home partition of the invocation: the partition in which an atomic function commits.
     /// </summary>
     public required PartitionId Home { get; init; }
 
@@ -58,7 +58,8 @@ public sealed class Invocation
     public int Attempt { get; init; } = 1;
 
     /// <summary>
-    /// Events that share the invocation, for functions with <c>batch</c>. Otherwise null.
+    /// Batch of events that the invocation processes. Null unless the function has the <c>batch</c>
+    /// setting.
     /// </summary>
     internal EventWindow? Window { get; init; }
 
@@ -99,7 +100,7 @@ public sealed class Invocation
     /// </summary>
     internal InvocationRequest? Request { get; init; }
 
-    /// <summary>HTTP request that the app answers itself. Null if there is none.</summary>
+    /// <summary>HTTP request to which the app responds itself. Null if there is none.</summary>
     internal IHttpExchange? Exchange => Request?.Exchange;
 
     /// <summary>
@@ -107,7 +108,9 @@ public sealed class Invocation
     /// </summary>
     internal Deadline ResponseDeadline { get; init; }
 
-    /// <summary>Address of the calling function. Default if no function made the call.</summary>
+    /// <summary>
+    /// Address of the calling function. <c>default</c> if no function made the call.
+    /// </summary>
     internal FunctionAddress CalledBy { get; init; }
 
     /// <summary>The calling invocation. Null if there is none on this node.</summary>

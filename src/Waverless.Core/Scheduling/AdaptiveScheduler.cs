@@ -9,7 +9,7 @@ namespace Waverless.Scheduling;
 /// </summary>
 /// <remarks>
 /// Load reports are always slightly out of date, so the scheduler also counts the work that it has
-/// sent recently. The longer a node's queue, the more weight its report has. Each stateless app has
+/// sent recently. A node's report gets more weight as the node's queue grows. Each stateless app has
 /// its own order of preferred nodes, so that the app stays warm on only a few nodes.
 /// </remarks>
 internal sealed class AdaptiveScheduler(

@@ -46,8 +46,8 @@ internal sealed record AdaptiveSettings
     /// Multiplier for this node's queue time when this node owns the invocation's partition.
     /// </summary>
     /// <remarks>
-    /// A queue on the owner costs more, because it also delays invocations that are expensive to run
-    /// elsewhere.
+    /// The owner's queue counts more, because it also delays invocations that would be expensive to
+    /// run on other nodes.
     /// </remarks>
     public float OwnWaitFactor { get; init; } = 8;
 

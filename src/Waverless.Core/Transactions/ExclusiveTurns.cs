@@ -3,7 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Manages each partition's exclusive turn, a lock that a run takes after too many conflicts.
+/// Manages each partition's exclusive turn: a lock that a run of an atomic function takes after too
+/// many conflicts.
 /// </summary>
 /// <remarks>
 /// While a run holds the turn, the commits of other atomic functions wait in order. To prevent
@@ -99,7 +100,8 @@ internal sealed class ExclusiveTurns
         );
         try
         {
-            // Task.WaitAsync would resume on the thread pool and not on the invocation's scheduler.
+            // The registration above handles cancellation. Task.WaitAsync is not used, because it
+            // would resume on the thread pool instead of the invocation's scheduler.
             await waiter.Task;
         }
         catch
@@ -127,8 +129,8 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Resumes waiters from the front of the queue and stops at the first request for the exclusive
-    /// turn. That request is granted only if it is at the head of the queue.
+    /// Grants the exclusive turn if the first waiter requests it. Otherwise, resumes all waiters that
+    /// are ahead of the first request for the turn.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {

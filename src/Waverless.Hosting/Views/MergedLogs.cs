@@ -73,8 +73,8 @@ internal sealed class MergedLogs : IViewMerge
             .OrderBy(item => item.line.GetProperty(Time).GetString(), StringComparer.Ordinal)
             .ToList();
 
-        // A client that follows the log must get the whole list. Its next request starts after all
-        // of these entries, so it would never see any that were cut off.
+        // Do not truncate the list for a client that follows the log. Its next request starts after
+        // all of these entries, so the client would never receive the omitted ones.
         var shown = IsPosition(query["since"]) ? all : all.TakeLast(page.Limit);
         json.WriteStartArray(Lines);
         foreach (var (node, line) in shown)

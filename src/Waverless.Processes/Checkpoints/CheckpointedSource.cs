@@ -59,8 +59,8 @@ internal sealed class CheckpointedSource(
 
         var mayBeSaved = await CanSaveAsync();
         var anew = mayBeSaved ? checkpointer.GetStartPlan(plan, folder.Image) : plan;
-        // A process that may be checkpointed does not use the files that speed up normal starts,
-        // because those files can change after the checkpoint.
+        // If the process may be checkpointed, start it without the files that speed up normal starts.
+        // Those files can change after the checkpoint is created.
         var instance =
             learned is null || mayBeSaved
                 ? await starter.StartAsync(anew, ct)

@@ -220,8 +220,8 @@ internal sealed class PartitionDirectory(EngineContext context)
     /// <exception cref="StorageException">The write failed.</exception>
     public void Abandon(uint number)
     {
-        // Drop the files before deleting the key range. Dropping a file can expose older records in
-        // other files, which the range deletion then removes.
+        // Drop the partition's database files before deleting its key range. Dropping a file can
+        // expose older records in other files, and the range deletion then removes them.
         MovedKeys.Drop(context.Keyspace, number, wasVisible: false);
         lock (_gate)
         {

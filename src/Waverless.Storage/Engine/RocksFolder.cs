@@ -83,8 +83,7 @@ internal static class RocksFolder
         }
         catch (Exception e) when (e is RocksDbException or StorageException or IOException)
         {
-            // The caller is about to restore a backup. The restore must work even if the existing
-            // store is damaged.
+            // Ignore the error, so that the caller can restore a backup over a damaged store.
             return 0;
         }
     }

@@ -8,9 +8,9 @@ namespace Waverless.Storage.Keyspaces;
 /// read.
 /// </summary>
 /// <remarks>
-/// The store uses range deletions only for change log records, records of accepted events, and whole
-/// partitions. Values and events are therefore affected only if their partition reuses the number of
-/// a deleted partition.
+/// The store uses range deletions only for change log records, records of events accepted from other
+/// partitions, and whole partitions. A range deletion can therefore cover a value or an event only if
+/// its partition reuses the number of a deleted partition.
 /// </remarks>
 internal static class RangeDeletions
 {

@@ -11,7 +11,7 @@ internal sealed class LokiLogger(string category, string? function, LokiLoggerPr
     : ILogger
 {
     /// <summary>
-    /// Maximum length of messages and exceptions, in characters. Longer ones are cut off.
+    /// Maximum length of messages and exceptions, in characters. Longer text is truncated.
     /// </summary>
     public const int TextCharsMax = 16 << 10;
 

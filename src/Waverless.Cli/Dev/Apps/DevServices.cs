@@ -26,7 +26,7 @@ internal sealed class DevServices(
     private readonly SemaphoreSlim _upload = new(3);
 
     /// <summary>
-    /// Limits parallel builds, because a single compiler already uses all processors.
+    /// Limits parallel builds to two, because one compiler already uses all processors.
     /// </summary>
     private readonly SemaphoreSlim _build = new(2);
 
@@ -55,7 +55,7 @@ internal sealed class DevServices(
         }
     }
 
-    /// <summary>Runs a build as soon as fewer than two others are running.</summary>
+    /// <summary>Runs a build. Waits first if two builds are already running.</summary>
     public async Task<string?> BuildAsync(Func<Task<string?>> build, CancellationToken ct)
     {
         await _build.WaitAsync(ct);

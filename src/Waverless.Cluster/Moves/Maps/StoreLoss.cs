@@ -32,7 +32,7 @@ internal sealed record StoreLoss(string Code, string Text)
     /// Whether the node is known to have been in service before, even if its store has no record of
     /// it.
     /// </param>
-    /// <returns>Null if nothing is missing.</returns>
+    /// <returns>Description of the data loss. Null if no data is missing.</returns>
     public static StoreLoss? Find(
         NodeId self,
         NodeStateStore notes,

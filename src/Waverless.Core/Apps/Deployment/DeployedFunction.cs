@@ -94,7 +94,7 @@ internal sealed class DeployedFunction
     public CommitMode Commit { get; }
 
     /// <summary>
-    /// Whether the app's own HTTP server answers some of the function's HTTP requests.
+    /// Whether the app's own HTTP server handles some of the function's HTTP requests.
     /// </summary>
     public bool IsDirect { get; }
 

@@ -56,8 +56,8 @@ internal sealed class ErrorList(string file)
     }
 
     /// <summary>
-    /// Throws an exception if the list contains errors. Used for files that list the nodes of a
-    /// cluster.
+    /// Throws an exception if the list contains errors. Used for cluster files, which list the nodes
+    /// of a cluster.
     /// </summary>
     public void ThrowIfAnyOfCluster()
     {

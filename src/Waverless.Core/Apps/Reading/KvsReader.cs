@@ -17,8 +17,8 @@ internal sealed class KvsReader(ManifestContext context, string function)
     /// <summary>Reads the key patterns of a function.</summary>
     /// <param name="kvs">Entry with the patterns. Null if there is none.</param>
     /// <param name="sorted">
-    /// Whether to sort the patterns by their text. Indices of the older manifest format refer to
-    /// this order.
+    /// Whether to sort the patterns by their text. The legacy manifest format refers to a pattern by
+    /// its index in the sorted list.
     /// </param>
     public DeclaredKeys Read(YamlEntry? kvs, bool sorted)
     {

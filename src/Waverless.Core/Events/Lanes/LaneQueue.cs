@@ -90,8 +90,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <returns>Whether the event was taken into memory.</returns>
     public bool Committed(PendingEvent pending)
     {
-        // If the event needs the key's old value, it must be read from disk later. Only the stored
-        // record of the event contains that value.
+        // An event that needs the key's old value must be read from disk later, because only the
+        // event's stored record contains that value.
         var isWhole = (pending.Record.Flags & EventFlags.WantsOldValue) == 0;
         var hasRoom = Count < memoryMax && Bytes + pending.Bytes <= bytesMax;
         var isTaken = _frontier.TryAdvance(pending.Position, hasRoom && isWhole);
@@ -319,7 +319,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     }
 
     /// <summary>
-    /// Queues an event again as blocked. The event waits until its ordering key is free.
+    /// Puts an event back into the queue, where the event waits until its ordering key is free.
     /// </summary>
     public void ReturnBlocked(PendingEvent pending)
     {
@@ -346,8 +346,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // Events in a batch can share an ordering key, which the first of them releases. Iterate in
-        // reverse to reset the other events before the key is released.
+        // Several events in a batch can share an ordering key, and only the first one releases it.
+        // Iterate in reverse, so that the later events are reset before the key is released.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

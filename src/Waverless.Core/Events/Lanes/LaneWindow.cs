@@ -28,8 +28,9 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
                 return true;
             }
 
-            // Do not wait for a full batch if a queued event already holds its ordering key
-            // (NextCount). Waiting would block all later events with that key.
+            // NextCount counts the queued events that already hold their ordering key. These events
+            // do not wait for a full batch, because they would block all later events with the same
+            // key.
             if (_hasElapsed || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;

@@ -109,8 +109,8 @@ internal sealed class CompletionBuffer(
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        // Save the cursors from which later reads start. The cursors do not move past the events that
-        // this commit completes, because the commit can still fail.
+        // Save each lane's cursors: the positions at which later reads from disk start. A cursor does
+        // not move past the events that this commit completes, because the commit can still fail.
         foreach (var lane in cursors)
         {
             lane.AddCursors(commit);

@@ -4,8 +4,8 @@ namespace Waverless.History;
 internal interface IHistorySearch
 {
     /// <summary>
-    /// Returns whether a group of records may contain matches. The return value for a group can change
-    /// as the search proceeds.
+    /// Returns whether a range of history records may contain matches. The result for a range can
+    /// change during the search.
     /// </summary>
     bool MayBeIn(HistoryRange range);
 

@@ -7,7 +7,7 @@ namespace Waverless.Invocations;
 /// Whether the call has an idempotency key, which is stored in its partition.
 /// </param>
 /// <param name="Hops">Number of times the call was forwarded between nodes.</param>
-/// <param name="IsExchange">Whether the app answers the HTTP request itself.</param>
+/// <param name="IsExchange">Whether the app responds to the HTTP request itself.</param>
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,

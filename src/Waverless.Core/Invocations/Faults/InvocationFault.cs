@@ -23,7 +23,10 @@ internal enum InvocationFault
 /// <summary>Runs invocations with an injected fault.</summary>
 internal static class FaultyRun
 {
-    /// <summary>Runs a function and replaces its result according to the injected fault.</summary>
+    /// <summary>
+    /// Runs a function with an injected fault. The fault can skip the function or replace its result
+    /// with an error.
+    /// </summary>
     public static async ValueTask<InvocationResult> RunAsync(
         InvocationFault fault,
         Invocation call,

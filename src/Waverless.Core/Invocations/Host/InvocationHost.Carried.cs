@@ -7,9 +7,9 @@ namespace Waverless.Invocations;
 internal sealed partial class InvocationHost
 {
     /// <summary>
-    /// Value of the triggering key. Null unless the key's owner sent the value with the event.
-    /// Accessing another key, taking a lock or calling a function discards the value, because it
-    /// may be stale by then.
+    /// Value of the triggering key. Null unless the key's owner sent the value with the event. The
+    /// value is discarded when the function accesses another key, takes a lock or calls a function,
+    /// because the value may then be stale.
     /// </summary>
     private CarriedValue? Carried => _call.Claim?.Value;
 
@@ -17,9 +17,8 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.RecordGet(Call.Address.App, began, read.Length);
 
-        // A small value of the triggering key is sent with the event. The traffic statistics
-        // therefore count no round trip for this read when they estimate the cost of running on
-        // another node.
+        // If the triggering key has a small value, that value is sent with the event. Reading it on
+        // another node needs no round trip, so the traffic statistics do not count one.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.RecordRead(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.RecordRead(key.Span, read.Number);

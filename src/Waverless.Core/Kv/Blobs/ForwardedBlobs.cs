@@ -8,8 +8,8 @@ namespace Waverless.Kv;
 internal readonly record struct ForwardedBlobs(KvKey? AssignedBlob, bool HasDeletionMark)
 {
     /// <summary>
-    /// Renews the lease and records the key of each blob that a forwarded commit writes. Call this
-    /// method before the commit is applied.
+    /// Tracks the blobs that a commit from another node writes. Renews each blob's lease and records
+    /// the key that the blob belongs to. Call this method before the commit is applied.
     /// </summary>
     /// <param name="partition">Partition that the commit changes.</param>
     /// <param name="commit">The commit.</param>

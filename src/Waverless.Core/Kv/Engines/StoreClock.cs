@@ -7,8 +7,8 @@ internal static class StoreClock
     /// Maximum time in milliseconds that the system clock may lag behind the latest commit.
     /// </summary>
     /// <remarks>
-    /// Store time pauses during a smaller lag. After a larger lag, store time is set back to the
-    /// system clock.
+    /// Up to this limit, store time pauses until the system clock catches up. Beyond this limit,
+    /// store time is set back to the system clock.
     /// </remarks>
     public const long SkewMaxMs = 10_000;
 

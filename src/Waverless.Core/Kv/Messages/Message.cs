@@ -45,7 +45,9 @@ internal sealed record Message(
     /// </summary>
     public bool IsReply { get; init; }
 
-    /// <summary>Tag of the job. Null if the message is not a job.</summary>
+    /// <summary>
+    /// Job data, such as the follow-up functions. Null if the message is not a job.
+    /// </summary>
     public JobTag? Job { get; init; }
 
     /// <summary>

@@ -74,7 +74,7 @@ internal static class WorkflowFunction
     /// <param name="code">Code of the workflow.</param>
     /// <param name="configure">Sets keys, limits and further triggers.</param>
     /// <param name="cachedFrom">
-    /// Minimum number of items that a workflow's history must have to be cached in memory.
+    /// A workflow is cached in memory only if its history has at least this many items.
     /// </param>
     public static FunctionRegistration Create(
         string address,

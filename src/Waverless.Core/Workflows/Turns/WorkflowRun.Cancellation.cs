@@ -59,9 +59,9 @@ internal sealed partial class WorkflowRun
 
     /// <summary>Returns whether cancellation prevents a step of this kind from starting.</summary>
     /// <remarks>
-    /// The workflow does not await markers or writes, so it would not notice if they were skipped.
-    /// Markers therefore always run. Writes run unless the cancellation abandons the calls in
-    /// progress.
+    /// The workflow does not await writes or markers (change and version items), so it could not
+    /// detect that they were skipped. Markers therefore always run. Writes run unless the
+    /// cancellation has abandoned the running calls.
     /// </remarks>
     private bool IsStopped(HistoryKind kind) =>
         kind switch

@@ -96,7 +96,10 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     private IDeadLetters LettersOf(NodeId id) =>
         node.Cluster is { } cluster ? cluster.DeadLetters.Of(id) : node.OwnDeadLetters;
 
-    /// <summary>Answers a request for one dead letter, which the owner of its partition stores.</summary>
+    /// <summary>
+    /// Handles a request for one dead letter. Returns an error if the id is invalid or the node that
+    /// stores the dead letter does not respond.
+    /// </summary>
     private async ValueTask<ViewResponse> RespondAsync(
         string text,
         Func<DeadLetterId, ValueTask<ViewResponse>> answer

@@ -77,10 +77,9 @@ internal static class WebPayload
     }
 
     /// <summary>
-    /// Returns the argument for a <c>string</c> parameter: the HTTP query parameter
-    /// <paramref name="name"/> if present, otherwise the payload as text. If the payload is marked as
-    /// JSON and contains a JSON string, the string is decoded. The payload of a request without a
-    /// body is its query string.
+    /// Returns the argument for a <c>string</c> parameter. Uses the HTTP query parameter
+    /// <paramref name="name"/> if present, otherwise the payload as text. A JSON string is decoded if
+    /// the payload is marked as JSON. For a request without a body, the payload is the query string.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// The payload is not valid text in the charset of the request.

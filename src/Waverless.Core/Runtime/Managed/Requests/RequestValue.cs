@@ -32,7 +32,9 @@ internal static class RequestValue
             );
     }
 
-    /// <summary>Returns the error for a call without a required value.</summary>
+    /// <summary>
+    /// Returns the exception for a call that lacks a required query parameter, route value or header.
+    /// </summary>
     public static InvocationRefusedException Missing(
         FunctionContext context,
         RequestPart part,
