@@ -116,7 +116,7 @@ public sealed class WaverlessHttpOptions
     public string? BackupFolder { get; set; }
 
     /// <summary>
-    /// Idle timeout of connections to apps that answer requests themselves (<c>call: direct</c>). A
+    /// Idle timeout of connections to apps that serve HTTP themselves (<c>call: direct</c>). A
     /// connection is closed if neither side sends data for this long. To keep WebSockets and
     /// server-sent events open, send a message from time to time.
     /// </summary>

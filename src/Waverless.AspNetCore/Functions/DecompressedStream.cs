@@ -28,7 +28,9 @@ internal sealed class DecompressedStream : ReadStream
         _encoding = encoding;
     }
 
-    /// <summary>Opens a body. Returns null if the encoding is not supported.</summary>
+    /// <summary>
+    /// Opens a body for decompression. Returns null if the encoding is not supported.
+    /// </summary>
     /// <param name="body">The compressed body.</param>
     /// <param name="encoding">Value of the Content-Encoding header.</param>
     public static DecompressedStream? Open(Stream body, string encoding)

@@ -19,8 +19,8 @@ internal static class FunctionMethods
 
     /// <summary>
     /// Returns the trigger for a WebSocket over HTTP/2, which uses CONNECT where HTTP/1.1 uses GET.
-    /// Null if the request does not open a WebSocket, or if the app does not answer requests
-    /// itself.
+    /// Null if the request does not open a WebSocket, or if the function has no GET trigger with
+    /// <c>call: direct</c>.
     /// </summary>
     public static HttpTrigger? FindWebSocket(DeployedFunction function, HttpContext context) =>
         function.IsDirect

@@ -13,7 +13,7 @@ internal static class ResponseTimeout
     /// <param name="longest">Maximum time for the response.</param>
     /// <param name="ask">Sends the request.</param>
     /// <param name="ct">Cancels the request.</param>
-    /// <exception cref="ToolException">The node did not answer in time.</exception>
+    /// <exception cref="ToolException">The node did not respond in time.</exception>
     public static async Task<T> WithinAsync<T>(
         this CommandRun run,
         TimeSpan longest,

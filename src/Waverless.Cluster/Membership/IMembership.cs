@@ -6,7 +6,7 @@ internal interface IMembership
     /// <summary>This node.</summary>
     Member Local { get; }
 
-    /// <summary>The latest view. Reading it is cheap.</summary>
+    /// <summary>The latest membership view. Reading this property is cheap.</summary>
     MembershipView Current { get; }
 
     /// <summary>
@@ -21,7 +21,9 @@ internal interface IMembership
     /// </summary>
     event Action<MembershipView>? Changed;
 
-    /// <summary>Waits for a view whose epoch is greater than <paramref name="after"/>.</summary>
+    /// <summary>
+    /// Waits for a membership view whose epoch (version) is greater than <paramref name="after"/>.
+    /// </summary>
     Task<MembershipView> NextAsync(ulong after, CancellationToken ct);
 
     /// <summary>Reports this node's load to the other members.</summary>

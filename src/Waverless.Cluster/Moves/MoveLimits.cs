@@ -22,8 +22,8 @@ internal static class MoveLimits
     public const int RoundsMax = 5;
 
     /// <summary>
-    /// Number of changed records that may still be uncopied when a move closes its shards for the final
-    /// copy.
+    /// A move ends its copy rounds early when at most this many changed records remain. It then
+    /// closes its shards and copies the rest.
     /// </summary>
     public const int TailMax = 512;
 

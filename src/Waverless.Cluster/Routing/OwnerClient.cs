@@ -33,7 +33,8 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners homes, TimeP
     /// <param name="parser">The parser for the reply.</param>
     /// <param name="ct">Cancels the request.</param>
     /// <param name="mayRepeat">
-    /// Whether the request may take effect twice. It is then also repeated after a lost connection.
+    /// Whether the request can safely take effect twice. If true, the request is also retried after
+    /// a lost connection.
     /// </param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public async ValueTask<OwnerResponse<T>> RequestAsync<T>(

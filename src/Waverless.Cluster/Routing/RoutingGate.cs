@@ -24,9 +24,9 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     }
 
     /// <summary>
-    /// Waits until this node serves the partition or another node owns it. Returns false if the wait
-    /// times out, or if this node refuses to serve any partition, for example because data is
-    /// missing.
+    /// Waits until this node serves the partition or another node owns it. Returns false if the
+    /// wait times out, or if this node has suspended all its partitions, for example because data
+    /// is missing.
     /// </summary>
     public async ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct)
     {

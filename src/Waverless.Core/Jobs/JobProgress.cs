@@ -13,7 +13,7 @@ internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
     private (double Value, string? Text)? _last;
     private bool _isWriting;
 
-    /// <summary>The last report. Null if there is none.</summary>
+    /// <summary>The last progress report. Null if there is none.</summary>
     public (double Value, string? Text)? Last
     {
         get
@@ -67,7 +67,7 @@ internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
         }
     }
 
-    /// <summary>Stores a report. Returns false if the attempt has ended.</summary>
+    /// <summary>Stores a progress report. Returns false if the attempt has ended.</summary>
     private async ValueTask<bool> TryWriteAsync(double value, string? text)
     {
         while (!runs.Tasks.IsStopping)

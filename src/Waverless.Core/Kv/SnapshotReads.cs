@@ -11,7 +11,8 @@ internal static class SnapshotReads
     /// </summary>
     /// <param name="engine">The store.</param>
     /// <param name="places">
-    /// For each key: the name that the caller uses, the partition, and the name within that partition.
+    /// The keys to read. Each item has the caller's key, its partition, and the key as stored in
+    /// that partition.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     public static async ValueTask<KvEntry?[]> ReadAsync(

@@ -67,8 +67,8 @@ internal sealed partial class Node : IAsyncDisposable
 
         _jobRecords = new JobRecords(parts.Random, parts.Time, settings.JobRetention);
 
-        // The event queues are created before the code that runs functions, because functions need
-        // the commit pipeline, which adds events to these queues.
+        // Create the event queues first. The commit pipeline needs the queues, and the code that
+        // runs functions needs the commit pipeline.
         var events = EventParts(eventLogger);
         var keeper = new DeadLetterKeeper(events);
         Events = new EventQueues(events, keeper);

@@ -37,7 +37,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         RemoveAlarm(alarm);
     }
 
-    /// <summary>Fires a timer for its due occurrences according to its misfire policy.</summary>
+    /// <summary>
+    /// Fires a due timer. The timer's misfire policy determines how missed occurrences are handled.
+    /// </summary>
     public void Fire(byte[] key, ulong number, TimerRecord timer, in ExpiringKey alarm)
     {
         if (!parts.Catalog.Current.TryFind(partition.App, timer.Function, out var function))

@@ -36,7 +36,7 @@ public sealed record Workflow
     /// <summary>Number of steps in the current history.</summary>
     public int Steps { get; init; }
 
-    /// <summary>Number of times that the workflow has continued as new.</summary>
+    /// <summary>Number of times that the workflow has restarted with <c>ContinueAsNew</c>.</summary>
     public int Continuations { get; init; }
 
     /// <summary>Time at which the workflow was started.</summary>
@@ -48,7 +48,10 @@ public sealed record Workflow
     /// <summary>Time at which the workflow ended. Null if it has not ended.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>Highest step number used in the workflow's earlier histories.</summary>
+    /// <summary>
+    /// Highest step number used before the history was last cleared or truncated. Step numbers are
+    /// never reused.
+    /// </summary>
     internal long LastStep { get; init; }
 
     /// <summary>Workflow that waits for the result. Null if there is none.</summary>

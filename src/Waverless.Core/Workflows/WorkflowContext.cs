@@ -56,8 +56,8 @@ public sealed partial class WorkflowContext
 
     /// <summary>Token that is cancelled when the workflow is cancelled.</summary>
     /// <remarks>
-    /// Cancellation first waits for the functions that the workflow has called. It does not wait if
-    /// the workflow's code no longer matches its history.
+    /// Cancellation waits until the functions that the workflow has called have ended, unless the
+    /// workflow's code no longer matches its history.
     /// </remarks>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 

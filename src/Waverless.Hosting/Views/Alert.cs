@@ -45,7 +45,7 @@ internal sealed record Alert(bool IsError, string Code, string Text)
         json.WriteEndObject();
     }
 
-    /// <summary>Reads an alert from another node's answer.</summary>
+    /// <summary>Reads an alert from another node's response.</summary>
     public static Alert Read(JsonElement json) =>
         new(
             json.GetProperty("severity").GetString() == "error",

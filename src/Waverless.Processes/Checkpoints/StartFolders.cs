@@ -57,7 +57,7 @@ internal sealed class StartFolders(string root, long bytesMax, TimeProvider time
         return new StartFolder(path);
     }
 
-    /// <summary>Ends the use of a folder.</summary>
+    /// <summary>Releases a folder that is no longer in use.</summary>
     /// <param name="folder">Folder that <see cref="Take"/> returned.</param>
     /// <param name="isKept">Whether to keep the folder for the next run of the node.</param>
     public void Return(StartFolder folder, bool isKept)

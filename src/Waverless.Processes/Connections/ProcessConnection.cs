@@ -8,7 +8,7 @@ namespace Waverless.Processes.Connections;
 
 /// <summary>
 /// The node's end of the connection to a process. Many calls can run at the same time, and both
-/// sides can answer in any order. Thread-safe.
+/// sides can respond in any order. Thread-safe.
 /// </summary>
 internal sealed class ProcessConnection : IDisposable
 {
@@ -48,12 +48,12 @@ internal sealed class ProcessConnection : IDisposable
     public TaskCompletionSource Prepared { get; } =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>
-    /// Session id of the process, which is the id of the session's first process.
-    /// </summary>
+    /// <summary>Unix session id of the process (the process id of the session leader).</summary>
     public int Session => PeerIdentity.SessionOf(_socket);
 
-    /// <summary>First frame of the process, with its name and features.</summary>
+    /// <summary>
+    /// First frame that the process sent. It contains the process's name and features.
+    /// </summary>
     public Hello Hello { get; private set; } = new();
 
     /// <summary>Called for log entries of the process that do not belong to a call.</summary>
@@ -178,7 +178,7 @@ internal sealed class ProcessConnection : IDisposable
         _channel.Write(frame, isOneOfMany: Volatile.Read(ref _running) > BatchThreshold);
 
     /// <summary>
-    /// Marks a request of the process as done and sends the answer, unless the answer is null.
+    /// Completes a request from the process, and sends the response if it is not null.
     /// </summary>
     public void Respond(Frame request, Frame? answer)
     {

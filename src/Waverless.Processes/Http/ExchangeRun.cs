@@ -50,8 +50,8 @@ internal sealed class ExchangeRun : IDisposable
         }
         finally
         {
-            // The function's requests must not use the invocation's IInvocationHost after this method
-            // returns.
+            // Close the function's request queue, because the IInvocationHost must not be used
+            // after this method returns.
             await running.Requests.CloseAsync();
             connection.End(running);
         }

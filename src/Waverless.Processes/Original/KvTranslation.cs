@@ -131,9 +131,9 @@ internal sealed class KvTranslation
 }
 
 /// <summary>
-/// A key-value request from the original Waverless library that the node has not answered yet.
+/// A key-value request from the original Waverless library that is waiting for a response.
 /// </summary>
-/// <param name="Task">Id that the library uses to match the answer.</param>
+/// <param name="Task">Id that the library uses to match the response.</param>
 /// <param name="Call">Id of the call that the request belongs to.</param>
 /// <param name="Request">The request.</param>
 internal sealed record PendingKvRequest(int Task, ulong Call, KvRequest Request)

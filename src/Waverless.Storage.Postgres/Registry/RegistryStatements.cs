@@ -56,7 +56,9 @@ internal static class RegistryStatements
         WHERE (SELECT version FROM wv_cluster) <> $1 ORDER BY shard
         """;
 
-    /// <summary>Removes a node if it has not renewed its registration in the meantime.</summary>
+    /// <summary>
+    /// Marks a node as removed, unless its registration was renewed after the caller read it.
+    /// </summary>
     public const string Remove = """
         UPDATE wv_node SET life = life + 1, present = false, ready = false
         WHERE node = $1 AND life = $2 AND beat = $3

@@ -6,7 +6,8 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Integrity;
 
 /// <summary>
-/// Checks that every event record can be decoded and that the function registry leads to it.
+/// Checks that every event record can be decoded and that it can be found through the function
+/// registry.
 /// </summary>
 /// <remarks>
 /// An event never runs if its function has no registry entry, or if the entry's cursor is already

@@ -5,7 +5,7 @@ using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage.Logs;
 
-/// <summary>A group of applied commits that waits for the shared log.</summary>
+/// <summary>A group of applied commits that the shared log has yet to confirm.</summary>
 /// <param name="commits">The commits, with their decisions.</param>
 /// <param name="before">Revision of the partition before the group.</param>
 /// <param name="state">State of the partition after the group.</param>
@@ -44,8 +44,7 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
 
     /// <summary>
     /// Whether the group's events may start before the shared log has confirmed the group. True if
-    /// the commits set no deadlines and all their events are local to this partition and in the state
-    /// Ready.
+    /// the commits set no deadlines and all their events are ready to run in this partition.
     /// </summary>
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 

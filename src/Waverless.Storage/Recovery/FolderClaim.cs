@@ -6,8 +6,8 @@ namespace Waverless.Storage.Recovery;
 /// Checks that no other engine is using a store, before any file of the store is read.
 /// </summary>
 /// <remarks>
-/// RocksDB's lock file reveals other processes. This process tracks its own stores in memory, because
-/// opening and closing the lock file would release the lock.
+/// RocksDB's lock file shows whether another process uses the store. Stores of this process are
+/// tracked in memory, because opening and closing the lock file would release this process's lock.
 /// </remarks>
 internal sealed class FolderClaim : IDisposable
 {

@@ -107,7 +107,7 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
             if (rest.Length < HeaderBytes)
             {
                 // A block may end with up to 6 zero bytes. A file that ends with an incomplete
-                // header was cut off.
+                // header was truncated.
                 MarkDamagedIf(rest.Length > 0 && _blockLength < BlockBytes);
                 if (!ReadBlock())
                 {

@@ -53,9 +53,9 @@ public static class JoinClient
                     EnabledSslProtocols = SslProtocols.Tls13,
                     ApplicationProtocols = [JoinMessages.Protocol],
                     // Accept any server certificate, because the cluster's certificate authority is
-                    // not known yet. The join request binds its proof of the token to this
-                    // certificate. Check() later verifies that the token's cluster signed the
-                    // certificate.
+                    // not known yet. The token proof in the join request is valid only for this
+                    // certificate. Check() later verifies that the cluster that issued the token
+                    // also signed the certificate.
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                         (server = certificate?.GetRawCertData() ?? []).Length > 0,
                 },

@@ -11,8 +11,8 @@ namespace Waverless.Transport.Lanes;
 internal sealed class RequestLane : IFrameSink
 {
     /// <summary>
-    /// Maximum number of pending requests at which a request is still written immediately. Above this
-    /// number, writes are batched, because more requests are likely to follow.
+    /// Writes are batched if more than this number of requests are pending, because more requests
+    /// are then likely to follow.
     /// </summary>
     private const int UnbatchedMax = 1;
     private const int PooledMax = 1024;

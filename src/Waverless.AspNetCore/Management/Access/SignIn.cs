@@ -77,7 +77,7 @@ internal sealed class SignIn
     /// Applies the policies that the host sets for the route with <c>RequireAuthorization</c> or as
     /// its fallback policy.
     /// </summary>
-    /// <returns>True if the request was refused and the response is written.</returns>
+    /// <returns>True if the request was rejected and the response has been written.</returns>
     public static async ValueTask<bool> TryRejectAsync(HttpContext context)
     {
         if (await PolicyOfAsync(context) is not { } policy)

@@ -44,7 +44,8 @@ internal sealed class ProcessUsage(params int[] roots) : IUsageSource
 
     private bool IsInProcessTree(ProcessStat process, Dictionary<int, ProcessStat> all)
     {
-        // Process ids are reused while the list is read, so the parents may form a cycle.
+        // Limit the number of steps. A process id can be reused while /proc is read, so the parent
+        // ids may form a cycle.
         for (var steps = 0; steps < all.Count; steps++)
         {
             if (roots.Contains(process.Id))

@@ -3,8 +3,8 @@ using HdrHistogram;
 namespace Waverless.Cli.Bench.Load;
 
 /// <summary>
-/// Records the results of the calls that were due in a time window. Recording is thread-safe. Read
-/// the results only after all calls have ended.
+/// Records the results of the calls that were scheduled to start within a time window. Recording is
+/// thread-safe. Read the results only after all calls have ended.
 /// </summary>
 internal sealed class LatencyRecorder
 {

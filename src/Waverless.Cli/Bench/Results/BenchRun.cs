@@ -17,7 +17,9 @@ internal sealed record BenchRun
 
     public required double DurationMs { get; init; }
 
-    /// <summary>Requested rate of calls. Null in a closed loop.</summary>
+    /// <summary>
+    /// Requested calls per second. Null if the test has no fixed rate (closed loop).
+    /// </summary>
     public double? RatePerSecond { get; init; }
 
     /// <summary>Successful calls per second.</summary>

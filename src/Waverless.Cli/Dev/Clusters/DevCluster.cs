@@ -134,7 +134,7 @@ internal sealed class DevCluster : IDevNodes
 
     public async Task ResumeAsync(int node) => await GetRunning(node).ResumeAsync();
 
-    /// <summary>Cuts the network between a node and all others. All nodes keep running.</summary>
+    /// <summary>Disconnects a node from all other nodes. All nodes keep running.</summary>
     public async Task CutAsync(int node, CancellationToken ct)
     {
         await GetResponsive(node).SendCommandAsync(ChildNode.Cut, ct);

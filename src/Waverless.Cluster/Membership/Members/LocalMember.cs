@@ -19,15 +19,15 @@ internal sealed class LocalMember(ulong boot, MemberProfile profile)
     public bool HasLeft => Record.Health == MemberHealth.Left;
 
     /// <summary>
-    /// Refutes another node's report that this node is suspected or has failed, by raising this
-    /// node's incarnation above the reported one.
+    /// Refutes a report that this node is suspected or has failed. Raises this node's incarnation
+    /// number above the number in the report.
     /// </summary>
     public void Refute(MemberRecord claim) =>
         Record = Record with { Incarnation = claim.Incarnation + 1 };
 
     /// <summary>
-    /// Sets this node's boot number to <paramref name="other"/> + 1, where <paramref name="other"/>
-    /// is the boot number of an earlier process with the same node id.
+    /// Raises this node's boot number above <paramref name="other"/>, the boot number of an earlier
+    /// process with the same node id.
     /// </summary>
     public void RaiseBoot(ulong other)
     {

@@ -57,7 +57,7 @@ internal sealed class ClusterEntry(
 
     /// <summary>
     /// Puts this node into service. If the node's store has lost data, sets <see cref="Loss"/>
-    /// instead. Accepted losses and losses of in-memory stores do not keep the node out of service.
+    /// instead. The node still enters service if the loss is accepted or the store is in memory.
     /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">

@@ -23,8 +23,9 @@ public sealed record AppPackage(
     /// Whether the package was loaded from the node's store or from a configured folder.
     /// </summary>
     /// <remarks>
-    /// Settings without effect normally cause a package to be rejected. In a restored package they
-    /// cause only warnings, because the host may have accepted the package before.
+    /// A package is normally rejected if it has settings that have no effect. A restored package
+    /// only gets warnings for these settings, because the host may have accepted the package
+    /// before.
     /// </remarks>
     internal bool IsRestored { get; init; }
 

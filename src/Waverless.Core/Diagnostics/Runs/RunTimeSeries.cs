@@ -30,8 +30,8 @@ internal sealed class RunTimeSeries
     }
 
     /// <summary>
-    /// Returns the intervals that begin at or after <paramref name="start"/> (Unix seconds): the
-    /// long intervals if <paramref name="inLongSteps"/> is true, otherwise the short intervals.
+    /// Returns the intervals that begin at or after <paramref name="start"/> (Unix seconds).
+    /// <paramref name="inLongSteps"/> selects the long intervals instead of the short ones.
     /// </summary>
     public IEnumerable<RunStep> Since(long start, bool inLongSteps) =>
         (inLongSteps ? _longSteps.Append(_long) : _steps).Where(step => step.Start >= start);

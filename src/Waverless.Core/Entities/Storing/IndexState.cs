@@ -70,7 +70,7 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
         return true;
     }
 
-    /// <summary>Adds the condition that the record has not changed.</summary>
+    /// <summary>Makes the batch commit only if the stored index state is unchanged.</summary>
     public void Require(KvBatch batch, KvKey key)
     {
         if (Revision is { } revision)

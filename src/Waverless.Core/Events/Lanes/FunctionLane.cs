@@ -139,7 +139,7 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Returns whether a delayed message has become ready and is not completely processed yet.
+    /// Returns whether the lane has received a delayed message and has not finished processing it.
     /// </summary>
     public bool HasTaken(EventPosition position) => _delays.HasTaken(position);
 

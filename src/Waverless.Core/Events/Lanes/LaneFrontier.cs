@@ -12,11 +12,11 @@ internal sealed class LaneFrontier
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // Events with this priority number or a greater one have not been read from disk since the node
-    // started. The value is 256 once all priorities have been read.
+    // Lowest priority number whose events have not been read from disk since the node started.
+    // Higher numbers are also unread. 256 if all priorities have been read.
     private int _unknownFrom = byte.MaxValue + 1;
 
-    // The current read from disk starts with the events of this priority.
+    // Priority at which the current read from disk starts.
     private int _reading;
 
     /// <summary>Whether there may be events that are only on disk.</summary>
@@ -94,8 +94,8 @@ internal sealed class LaneFrontier
     /// </summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // Advance past the last record that was read from disk. The caller has not done so if that
-        // record could not be decoded.
+        // Advance past the last record that was read from disk. The caller skips TryAdvanceByRead
+        // for a record that cannot be decoded.
         if (last != default)
         {
             TryAdvanceByRead(last);

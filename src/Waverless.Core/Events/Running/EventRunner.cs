@@ -28,7 +28,7 @@ internal sealed class EventRunner(
 )
 {
     /// <summary>
-    /// Runs an event. If <paramref name="waiter"/> is not null, the whole run stays on the calling
+    /// Runs an event. If <paramref name="waiter"/> is not null, all of the work runs on the calling
     /// thread.
     /// </summary>
     public async ValueTask RunAsync(FunctionLane lane, PendingEvent pending, ThreadWaiter? waiter)
@@ -73,8 +73,8 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            // Only the first event of each ordering key is handled here. The other events go back to
-            // the function's queue.
+            // The function is not deployed. Handle only the first event of each ordering key, and
+            // return the other events to the lane.
             foreach (var group in WindowGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);

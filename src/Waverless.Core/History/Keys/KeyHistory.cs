@@ -52,8 +52,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
             };
         }
 
-        // The change log has no entry for the key up to the requested time. The current value may
-        // still apply if it was written before the log starts.
+        // The change log has no entry for the key up to the requested time. The key may already
+        // have had its current value then, if that value is older than the log.
         if (
             now.Found
             && now.Number <= found.Floor

@@ -12,9 +12,8 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Records that a guest thread is waiting for a function at its concurrency limit. Returns false
-    /// if the wait would deadlock by blocking the last guest thread while an awaited function needs a
-    /// thread.
+    /// Records that a guest thread waits for a free slot of a function. Returns false if the wait
+    /// would deadlock: all guest threads would be blocked while an awaited function needs a thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

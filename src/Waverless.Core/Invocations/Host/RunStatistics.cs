@@ -41,7 +41,8 @@ internal sealed class RunStatistics
     {
         if (end.At >= Volatile.Read(ref _stepEnds) && _lock.TryEnter())
         {
-            // Invocations that end concurrently are counted in either the old or the new time step.
+            // Other threads do not wait for this lock. Their invocations are counted in either the
+            // old or the new time step.
             try
             {
                 CloseElapsedStep();
@@ -106,8 +107,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Returns the node's statistics since the given time as a time series. A filter can select only
-    /// among the node's busiest functions, because other functions have no time series.
+    /// Returns the node's statistics since the given time as a time series. The filter can match
+    /// only the node's busiest functions, because only they have their own time series.
     /// </summary>
     public List<RunStep> GetTimeSeries(
         long start,
@@ -197,8 +198,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Gives a function its own time series if it is at least twice as busy as the least busy
-    /// function that has one.
+    /// Gives a function its own time series. If all time series are in use, the function must be at
+    /// least twice as busy as the least busy function that has one.
     /// </summary>
     private void Rank(FunctionRuns runs)
     {

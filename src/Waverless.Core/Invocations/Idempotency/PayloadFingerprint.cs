@@ -48,8 +48,8 @@ internal readonly record struct PayloadFingerprint(byte[] Exact, byte[] Normaliz
     }
 
     /// <summary>
-    /// Returns the hashes of a request that also has a query string. If <paramref name="query"/> is
-    /// null, returns this instance.
+    /// Returns a fingerprint that also covers a query string. If <paramref name="query"/> is null,
+    /// returns this instance.
     /// </summary>
     public PayloadFingerprint With(string? query)
     {

@@ -7,21 +7,21 @@ internal sealed record MemoryTransportOptions
     public int MessageBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum number of sent requests that wait for a reply. Further ones are refused.
+    /// Maximum number of sent requests that wait for a reply. Further requests are rejected.
     /// </summary>
     public int RequestsMax { get; init; } = 10_000;
 
     /// <summary>
-    /// Maximum number of received requests that are being handled. Further ones are refused.
+    /// Maximum number of received requests that are being handled. Further requests are rejected.
     /// </summary>
     public int ServedMax { get; init; } = 10_000;
 
     /// <summary>
-    /// Maximum number of one-way messages to one node that were not handled yet. Further ones wait.
+    /// Maximum number of unhandled one-way messages to one node. Further messages wait.
     /// </summary>
     public int PostsMax { get; init; } = 1_024;
 
-    /// <summary>Maximum number of open streams. Further ones are refused.</summary>
+    /// <summary>Maximum number of open streams. Further streams are rejected.</summary>
     public int StreamsMax { get; init; } = 1_024;
 
     /// <summary>Maximum number of unread bytes on each side of a stream.</summary>

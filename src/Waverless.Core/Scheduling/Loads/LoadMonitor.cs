@@ -93,7 +93,7 @@ internal sealed class LoadMonitor : IDisposable
         }
         finally
         {
-            // In a finally block, so that the timer is set again even if this run has failed.
+            // Restart the timer even if the update has failed.
             Volatile.Write(ref _isSampling, 0);
             if (!_isPaused && !_isDisposed)
             {

@@ -41,7 +41,7 @@ internal enum HistoryKind : byte
     /// <summary>Error of a failed attempt. The step will be retried.</summary>
     Retrying = 35,
 
-    /// <summary>End of a pause, a timeout, or the delay before an attempt.</summary>
+    /// <summary>Expiry of a timer for a sleep, a timeout or a retry delay.</summary>
     Fired = 36,
 
     /// <summary>Event that was sent to the workflow.</summary>
@@ -67,8 +67,8 @@ internal enum HistoryKind : byte
 internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 {
     /// <summary>
-    /// Value of <see cref="Type"/> for an event that the workflow could not read, and for a call
-    /// that could not be sent. For a call, <see cref="Data"/> contains the error.
+    /// Value of <see cref="Type"/> that marks an unreadable event or a call that could not be sent.
+    /// For such a call, <see cref="Data"/> contains the error.
     /// </summary>
     public const string Rejected = "/refused";
 

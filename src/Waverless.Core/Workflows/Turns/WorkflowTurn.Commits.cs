@@ -16,7 +16,7 @@ internal sealed partial class WorkflowTurn
     // Number of history items that were already added to the stored records.
     private int _saved;
 
-    // Whether there are results or effects that must be stored before another step begins.
+    // Whether the workflow has changes that must be stored before another step begins.
     private bool _mustSave;
 
     // Whether the next commit must write the workflow's status, even if that commit is only a checkpoint.

@@ -11,7 +11,7 @@ namespace Waverless.Runtime.Managed;
 [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal static class QueryArgument
 {
-    /// <summary>Returns whether a parameter has a simple type.</summary>
+    /// <summary>Returns whether a parameter has a name, and an enum or parsable type.</summary>
     public static bool CanBind(FunctionParameter parameter) =>
         parameter.Declaration.Name is not null
         && (TypeOf(parameter) is { IsEnum: true } || IsParsable(TypeOf(parameter)));
