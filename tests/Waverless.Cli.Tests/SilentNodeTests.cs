@@ -22,7 +22,7 @@ public sealed class SilentNodeTests : IDisposable
     )
     {
         var answer = await Tool().RunAsync("wait", until, "--timeout", "5s");
-        Assert.Contains("did not answer", answer.Ends(ExitCode.TimedOut).Error);
+        Assert.Contains("did not respond", answer.Ends(ExitCode.TimedOut).Error);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class SilentNodeTests : IDisposable
             .EnumerateArray()
             .Single(check => check.GetProperty("status").GetString() == "problem");
         Assert.Equal("node", node.GetProperty("name").GetString());
-        Assert.Contains("did not answer", node.GetProperty("found").GetString());
+        Assert.Contains("did not respond", node.GetProperty("found").GetString());
     }
 
     [Fact]

@@ -93,7 +93,7 @@ internal static class StatusTable
     public static readonly ProblemKind TooManyReads = new(
         500,
         "too_many_reads",
-        "The function reads too much for a serializable transaction"
+        "The function reads too much data for a serializable transaction"
     );
     public static readonly ProblemKind Diverged = new(
         500,
@@ -108,7 +108,7 @@ internal static class StatusTable
     public static readonly ProblemKind IdempotencyKeyReused = new(
         422,
         "idempotency_key_reused",
-        "The idempotency key was used with another payload"
+        "The idempotency key was used with a different payload"
     );
     public static readonly ProblemKind IdempotencyKeyBusy = new(
         409,

@@ -34,7 +34,7 @@ internal static class ResponseTimeout
             throw new ToolException(
                 ExitCode.TimedOut,
                 "timed_out",
-                $"The server at {run.Url.Authority} did not answer within {seconds} s."
+                $"The server at {run.Url.Authority} did not respond within {seconds} s."
             );
         }
     }

@@ -23,7 +23,7 @@ internal static class JobsCommand
         {
             ListCommand.Create(
                 "list",
-                "Lists jobs, the newest first",
+                "Lists jobs, newest first",
                 "waverless jobs list --state running",
                 Path,
                 TableOf,

@@ -14,7 +14,7 @@ internal static class AuditCommand
     public static Command Create() =>
         ListCommand.Create(
             "audit",
-            "Lists changes made through the management API, the newest first",
+            "Lists changes made through the management API, newest first",
             "waverless audit --limit 20",
             "audit",
             TableOf

@@ -54,7 +54,7 @@ internal static class NewCommand
             throw new ToolException(
                 ExitCode.Refused,
                 "folder_in_use",
-                $"The folder {folder} is not empty; expected a new or an empty folder."
+                $"The folder {folder} is not empty; expected a new or empty folder."
             );
         }
 

@@ -192,7 +192,7 @@ internal static class HostRequests
             // reply as the function's normal response.
             reply.Status = Status.Failed;
             reply.HttpStatus = (uint)result.HttpStatus;
-            reply.Error = $"The function answered with status {result.HttpStatus}: {result.Text}";
+            reply.Error = $"The function responded with status {result.HttpStatus}: {result.Text}";
         }
 
         return new Frame { Result = reply };

@@ -193,7 +193,7 @@ internal sealed class ProcessConnection : IDisposable
         if (!_channel.Write(answer))
         {
             var why =
-                $"The answer has {answer.CalculateSize()} bytes; expected at most "
+                $"The response is {answer.CalculateSize()} bytes long; expected at most "
                 + $"{_limits.FrameBytesMax}, the maximum frame length. Request less data at a "
                 + "time.";
             var refusal = new Refusal { Status = Status.TooLarge, Error = why };
@@ -332,7 +332,7 @@ internal sealed class ProcessConnection : IDisposable
         {
             throw new ProtocolException(
                 $"The process has more than {_requestsMax} unanswered requests. A process must "
-                    + "wait for answers before sending more."
+                    + "wait for responses before sending more."
             );
         }
 

@@ -76,7 +76,7 @@ public static class DevelopmentCluster
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             throw new IOException(
-                $"{path} does not contain the certificate and key of an authority: {e.Message}",
+                $"{path} does not contain a CA certificate and its private key: {e.Message}",
                 e
             );
         }

@@ -29,7 +29,7 @@ internal static class ZipInflater
         if (bytes.Length != entry.Length)
         {
             var reason =
-                $"The size is {bytes.Length} bytes, but the zip's directory says {entry.Length}.";
+                $"The entry's size is {bytes.Length} bytes, but the zip's directory says {entry.Length}.";
             throw content.CreateError(PackageProblem.Corrupt, entry.Path, reason);
         }
 
@@ -63,7 +63,7 @@ internal static class ZipInflater
                     : content.CreateError(
                         PackageProblem.Corrupt,
                         entry.Path,
-                        $"The size is more than the {entry.Length} bytes given in the zip's directory."
+                        $"The entry has more than the {entry.Length} bytes given in the zip's directory."
                     );
             }
 

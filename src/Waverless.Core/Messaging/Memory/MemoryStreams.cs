@@ -30,7 +30,7 @@ internal sealed class MemoryStreams(MemoryNetwork network, MemoryTransportOption
             network.Timeline.Now + options.ConnectTimeout,
             () => Fail($"{address} did not respond within {options.ConnectTimeout}")
         );
-        void Break() => Fail($"{address} lost the connection before the stream was open");
+        void Break() => Fail($"{address} lost the connection before the stream was opened");
 
         network.Transmit(
             new MemoryPacket(from, to, kind) { Broken = Break },
