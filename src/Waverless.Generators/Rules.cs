@@ -13,7 +13,7 @@ internal static class Rules
 
     public static readonly DiagnosticDescriptor NoClass = Error(
         "WVL002",
-        "Trigger outside a class with functions",
+        "Trigger outside a [Functions] class",
         "The method '{0}' has a trigger, but its class has no [Functions(\"app\")] attribute, so "
             + "the method is not a function"
     );
@@ -39,7 +39,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor MissingTrigger = Error(
         "WVL006",
         "The function has no trigger",
-        "The method '{0}' has attributes for functions, but no trigger; add [Function] or a trigger"
+        "The method '{0}' has function attributes but no trigger; add [Function] or a trigger"
     );
 
     public static readonly DiagnosticDescriptor BadPattern = Error(
@@ -154,12 +154,12 @@ internal static class Rules
     public static readonly DiagnosticDescriptor WorkflowBlocks = Warning(
         "WVL025",
         "Workflow code blocks on a step",
-        "'{0}' blocks the workflow, so the step that it waits for can never end; use '{1}'"
+        "'{0}' blocks the workflow, so the step that it waits for can never finish; use '{1}'"
     );
 
     public static readonly DiagnosticDescriptor WorkflowEffect = Warning(
         "WVL026",
-        "Workflow code has I/O outside of a step",
+        "Workflow code performs I/O outside of a step",
         "'{0}' is not recorded and runs again on each replay of the workflow; {1}"
     );
 

@@ -214,7 +214,7 @@ internal static class NodeMetrics
             WaverlessTelemetry.CpuCount,
             () => Environment.ProcessorCount,
             "{cpu}",
-            "Processors that the node may use."
+            "Number of processors that the node may use."
         );
         meter.CreateObservableGauge(
             WaverlessTelemetry.MemoryUsage,

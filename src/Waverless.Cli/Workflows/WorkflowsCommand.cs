@@ -173,7 +173,7 @@ internal static class WorkflowsCommand
         };
         return new ToolCommand(
             "terminate",
-            "Ends a workflow without its compensations",
+            "Ends a workflow without running its compensations",
             "waverless workflows terminate claims/approve claim-7 --reason duplicate"
         )
         {

@@ -105,7 +105,7 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
         }
         catch (TimeoutException)
         {
-            obstacle = $"'java -version' did not end within {_probeTimeout}.";
+            obstacle = $"'java -version' did not exit within {_probeTimeout}.";
         }
 
         if (obstacle is null)

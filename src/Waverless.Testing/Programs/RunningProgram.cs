@@ -139,7 +139,7 @@ internal sealed class RunningProgram
 
     private InvalidOperationException NotStarted() =>
         new(
-            $"The application '{_assembly.GetName().Name}' ended before its host started. The "
+            $"The application '{_assembly.GetName().Name}' exited before its host started. The "
                 + "entry point must build a host and run it."
         );
 }

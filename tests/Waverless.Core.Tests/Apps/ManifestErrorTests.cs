@@ -105,7 +105,7 @@ public sealed class ManifestErrorTests
             { "a: {f: {timer: 1ms}}", 1, 16, "'1ms'", "at least 100ms" },
             { "a: {f: {timer: '0 3 * *'}}", 1, 16, "'0 3 * *'", "5 or 6 fields" },
             { "a: {f: {timer: '99 3 * * *'}}", 1, 16, "'99 3 * * *'", "cron" },
-            { "a: {f: {timer: '0 0 30 2 *'}}", 1, 16, "never occurs", "cron" },
+            { "a: {f: {timer: '0 0 30 2 *'}}", 1, 16, "never matches", "cron" },
             { "a: {f: {timer: {}}}", 1, 16, "either 'every' or 'cron'", "exactly one" },
             { "a: {f: {timer: {every: 1s, cron: '* * * * *'}}}", 1, 16, "either", "exactly one" },
             {

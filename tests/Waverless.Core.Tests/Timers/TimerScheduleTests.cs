@@ -120,7 +120,7 @@ public sealed class TimerScheduleTests
     [InlineData("* * * * * * *", "fields")]
     [InlineData("61 * * * *", "is invalid")]
     [InlineData("a b c d e", "is invalid")]
-    [InlineData("0 0 30 2 *", "never occurs")]
+    [InlineData("0 0 30 2 *", "never matches")]
     public void A_bad_expression_is_refused_with_a_reason(string expression, string reason)
     {
         var refused = Assert.Throws<ArgumentException>(() => FunctionTimer.ByCron(expression));

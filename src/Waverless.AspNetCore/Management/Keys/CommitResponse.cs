@@ -31,6 +31,6 @@ internal static class CommitResponse
 
     private static string DescribeFailure(in CommitResult result) =>
         result.Status == CommitStatus.ConditionFailed
-            ? "The key's revision differs from 'revision'; nothing was written."
+            ? "The key's revision differs from the given 'revision'; nothing was written."
             : "The result of the write is unknown; it may have taken effect.";
 }

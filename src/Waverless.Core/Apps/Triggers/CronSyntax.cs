@@ -54,7 +54,7 @@ internal static class CronSyntax
         {
             cron = null;
             reason =
-                $"The cron expression '{expression}' never occurs. Specify a date that exists.";
+                $"The cron expression '{expression}' never matches. Specify a date that exists.";
             return false;
         }
 

@@ -39,7 +39,7 @@ internal sealed class CommitPreview(string app)
             ? null
             : InvocationResult.Fail(
                 InvocationStatus.NotCallable,
-                $"'{function.Address}' {why}, so it cannot be run without effects; expected a "
+                $"'{function.Address}' {why}, so it cannot be run without side effects; expected a "
                     + "WebAssembly or .NET function with 'commit: atomic'."
             );
     }
@@ -50,7 +50,7 @@ internal sealed class CommitPreview(string app)
     public static InvocationRefusedException Forbidden(FunctionAddress function, string what) =>
         new(
             InvocationStatus.NotCallable,
-            $"'{function}' {what}, which a dry run does not allow because it has effects."
+            $"'{function}' {what}, which a dry run does not allow because it has side effects."
         );
 
     public void Record(Commit commit, IReadOnlyList<Message> messages)

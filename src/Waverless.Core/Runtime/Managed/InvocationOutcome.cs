@@ -80,7 +80,7 @@ internal static class InvocationOutcome
     private static InvocationResult TimedOut(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.TimedOut,
-            $"'{call.Address}' did not end before its deadline. The function's timeout is "
+            $"'{call.Address}' did not finish before its deadline. The function's timeout is "
                 + $"{call.Function.Limits.Timeout}."
                 + call.WaitReasonText
         );

@@ -168,7 +168,7 @@ public sealed class FunctionBuilderTests
     [Theory]
     [InlineData("H 3 * * *", "'H' (a value chosen by hash) is not supported")]
     [InlineData("0 3 * *", "has 4 fields")]
-    [InlineData("0 0 31 2 *", "never occurs")]
+    [InlineData("0 0 31 2 *", "never matches")]
     public void A_bad_cron_expression_is_explained(string schedule, string reason) =>
         Assert.Contains(reason, Refusal(f => f.Timer(schedule)), Ordinal);
 
