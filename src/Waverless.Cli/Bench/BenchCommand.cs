@@ -28,7 +28,7 @@ internal static class BenchCommand
     private static readonly Option<int?> Callers = new("--callers")
     {
         Description =
-            "Concurrent callers (1 to 10,000), one call at a time each. Cannot be used with --rate",
+            "Concurrent callers (1 to 10,000), each making one call at a time. Conflicts with --rate",
         HelpName = "N",
     };
 

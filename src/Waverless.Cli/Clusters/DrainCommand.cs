@@ -11,7 +11,7 @@ internal static class DrainCommand
     {
         var node = new Argument<uint?>("node")
         {
-            Description = "The id of the node. Default: the node that answers the request",
+            Description = "The id of the node. Default: the node that receives the request",
             Arity = ArgumentArity.ZeroOrOne,
         };
         return new ToolCommand(

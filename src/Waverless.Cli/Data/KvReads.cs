@@ -52,7 +52,7 @@ internal static class KvReads
     {
         var asOf = new Option<string?>("--as-of")
         {
-            Description = "The value at a revision, at a time, or at an age such as 15m",
+            Description = "The value as of a revision, a time, or a duration ago, such as 15m",
             HelpName = "WHEN",
         };
         return new ToolCommand(

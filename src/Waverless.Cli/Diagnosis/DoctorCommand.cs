@@ -28,7 +28,7 @@ internal static class DoctorCommand
     private static readonly Option<string?> Bundle = new("--bundle")
     {
         Description =
-            "Also writes a zip archive for support requests, without secrets and payloads",
+            "Also writes a zip archive for support requests, without secrets or payloads",
         HelpName = "FILE",
     };
 
@@ -81,7 +81,7 @@ internal static class DoctorCommand
         {
             var path = run.Terminal.PathOf(file);
             await SupportBundle.WriteAsync(path, report, isThere ? run : null, ct);
-            run.Output.Note($"Wrote {path}. Check its content before you share it.");
+            run.Output.Note($"Wrote {path}. Check its contents before you share it.");
         }
 
         run.Output.PrintResponse(report, () => CheckReport.TableOf(report));

@@ -48,7 +48,7 @@ internal static class ExperimentsCommand
 
     private static readonly Option<ExperimentPart[]> Only = new("--only")
     {
-        Description = "Only this part of the experiments. May be repeated",
+        Description = "Runs only this part of the experiments. May be repeated",
     };
 
     private static readonly Option<FunctionKind[]> Kinds = new("--runtime")
@@ -155,7 +155,7 @@ internal static class ExperimentsCommand
             : Enum.GetValues<ExperimentPart>();
         if (hasRuntime && !parts.Contains(ExperimentPart.Runtimes))
         {
-            throw ToolException.Usage("--runtime applies only to runtimes. Add '--only runtimes'.");
+            throw ToolException.Usage("--runtime needs the runtimes part. Add '--only runtimes'.");
         }
 
         return cluster.Arguments.Length == 0 || parts.Contains(ExperimentPart.Cluster)

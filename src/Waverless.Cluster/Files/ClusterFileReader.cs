@@ -297,12 +297,12 @@ internal sealed class ClusterFileReader
 
         if (!nodes.Any(node => node.Roles.HasFlag(NodeRoles.Worker)))
         {
-            _errors.Add(root, "no node is a worker", "at least one 'spec' with worker");
+            _errors.Add(root, "no node is a worker", "a 'spec' with the worker role");
         }
 
         if (!nodes.Any(node => node.Roles.HasFlag(NodeRoles.Master)))
         {
-            _errors.Add(root, "no node is a master", "at least one 'spec' with master");
+            _errors.Add(root, "no node is a master", "a 'spec' with the master role");
         }
 
         foreach (var twice in nodes.GroupBy(node => (node.Address.Host, node.Address.Port)))

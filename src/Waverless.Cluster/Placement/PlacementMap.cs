@@ -30,7 +30,7 @@ internal sealed class PlacementMap
         if (homes.Length != Shards.Count)
         {
             throw new ArgumentException(
-                $"A map has {homes.Length} shards; expected {Shards.Count}.",
+                $"The placement map has {homes.Length} shards; expected {Shards.Count}.",
                 nameof(homes)
             );
         }

@@ -21,7 +21,7 @@ internal static class PartArgument
         if (!IsParsable(type))
         {
             why =
-                "its type is not ISpanParsable; expected a type such as string, int, long or Guid";
+                "its type does not implement ISpanParsable; expected a type such as string, int or Guid";
             return null;
         }
 

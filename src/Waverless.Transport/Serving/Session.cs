@@ -16,7 +16,7 @@ namespace Waverless.Transport.Serving;
 [SuppressMessage(
     "Design",
     "CA1001:Types that own disposable fields should be disposable",
-    Justification = "A CancellationTokenSource without a timer and linked tokens needs no disposal."
+    Justification = "A CancellationTokenSource without a timer or linked tokens needs no disposal."
 )]
 internal sealed class Session
 {

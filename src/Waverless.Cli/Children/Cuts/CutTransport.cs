@@ -62,6 +62,6 @@ internal sealed class CutTransport(ITransport inner, CutNetwork network) : ITran
         }
 
         TransportError Error(TransportErrorCode code, string why) =>
-            new(code, Local.Id, $"{to}: {why}; the network of node {Local.Id} is cut.");
+            new(code, Local.Id, $"{to}: {why}; node {Local.Id} is cut off from the network.");
     }
 }

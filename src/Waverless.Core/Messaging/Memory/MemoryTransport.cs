@@ -435,7 +435,7 @@ internal sealed class MemoryTransport(
             ? Error(
                 to,
                 TransportErrorCode.TooLarge,
-                $"cannot receive {bytes} bytes at once; {options.MessageBytesMax} are allowed"
+                $"cannot receive {bytes} bytes at once; the limit is {options.MessageBytesMax}"
             )
         : null;
 

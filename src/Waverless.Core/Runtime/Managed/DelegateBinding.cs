@@ -13,7 +13,7 @@ namespace Waverless.Runtime.Managed;
 internal sealed class DelegateBinding
 {
     public const string ReflectionWarning =
-        "A delegate's signature and JSON are bound by reflection; use an overload with "
+        "Binding a delegate and serializing its JSON require reflection; use an overload with "
         + "JsonTypeInfo or one that takes a FunctionContext.";
 
     private readonly Delegate _function;

@@ -32,7 +32,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     }
 
     public override void Send(SendOrPostCallback d, object? state) =>
-        throw new NotSupportedException("Code of a workflow cannot wait synchronously.");
+        throw new NotSupportedException("Workflow code cannot wait synchronously.");
 
     public override SynchronizationContext CreateCopy() => this;
 
