@@ -10,7 +10,7 @@ internal static partial class Log
     [LoggerMessage(
         5000,
         LogLevel.Information,
-        "Wasm engine ready: {Slots} instance slots of {SlotMiB} MiB address space."
+        "Wasm engine ready: {Slots} instance slots with {SlotMiB} MiB of address space each."
     )]
     internal static partial void EngineReady(ILogger logger, int slots, ulong slotMiB);
 

@@ -13,7 +13,7 @@ internal static class SessionCommand
     public static Command Create() =>
         new ToolCommand(
             "session",
-            "Shows which node answers, and your name and role there",
+            "Shows which node responds, and your name and role on that node",
             "waverless session --url http://10.0.0.1:5000"
         ).WithAction(
             async (run, ct) =>

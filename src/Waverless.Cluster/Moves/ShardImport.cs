@@ -59,7 +59,7 @@ internal sealed class ShardImport(
 
         if (MovedDigest.Checksum(chunk.Records) != chunk.Check)
         {
-            return $"chunk {chunk.Sequence} of {id} has a wrong checksum";
+            return $"chunk {chunk.Sequence} of {id} has a bad checksum";
         }
 
         if (!_parts.TryGetValue(id, out var part))

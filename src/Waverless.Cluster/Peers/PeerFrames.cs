@@ -98,7 +98,7 @@ internal static class PeerFrames
         if (length is < 1 or > BytesMax)
         {
             throw new InvalidDataException(
-                $"A message on a stream has {length} bytes; expected 1 to {BytesMax}."
+                $"A message on a stream is {length} bytes long; expected 1 to {BytesMax}."
             );
         }
 

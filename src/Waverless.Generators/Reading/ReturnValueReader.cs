@@ -11,7 +11,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
 
     private const string Expected =
         "expected void, string, byte[], ReadOnlyMemory<byte>, FunctionResponse, InvocationResult or a "
-        + "type for JSON, or a Task or ValueTask of one of these";
+        + "JSON-serializable type, or a Task or ValueTask of one of these";
 
     private string JsonContext => json.Context is { } context ? $"{context}.Default" : "null";
 

@@ -23,7 +23,7 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
             : apps.All is { Count: > 0 } missing ? Of(missing)
             : node.Triggers.ArePaused
                 ? HealthCheckResult.Degraded(
-                    "Triggers are paused. Calls are answered, but events wait until the triggers "
+                    "Triggers are paused. Calls are served, but events wait until the triggers "
                         + "are resumed."
                 )
             : node.Events.Keeper.Suspended.Functions is { Count: > 0 } suspended

@@ -43,7 +43,7 @@ internal sealed class FilesFolder
             || text.Split('/').Any(part => part == "..");
         return isEscape
             ? $"open_file: '{text}' is not inside the app's files folder; expected a relative "
-                + "path of '/'-separated names without '..', ':' and '\\'."
+                + "path of '/'-separated names without '..', ':' or '\\'."
             : null;
     }
 

@@ -164,10 +164,10 @@ public abstract class TransferContract : StorageContract
         );
         var torn = chunk.Clone();
         torn.Records.RemoveAt(0);
-        Assert.Contains("has a wrong checksum", import.Write(torn, 0), StringComparison.Ordinal);
+        Assert.Contains("has a bad checksum", import.Write(torn, 0), StringComparison.Ordinal);
         var turned = chunk.Clone();
         turned.Check ^= 1;
-        Assert.Contains("has a wrong checksum", import.Write(turned, 0), StringComparison.Ordinal);
+        Assert.Contains("has a bad checksum", import.Write(turned, 0), StringComparison.Ordinal);
 
         Assert.Null(import.Write(chunk, 0));
         Assert.Null(import.Write(chunk, 0));

@@ -87,7 +87,7 @@ internal sealed class DevApp(AppFolder app, DevServices parts)
             {
                 WriteLog(
                     LogKind.Warning,
-                    "no longer has an app.yaml; it keeps running until the tool stops"
+                    "no longer has an app.yaml; the app keeps running until the tool stops"
                 );
             }
 

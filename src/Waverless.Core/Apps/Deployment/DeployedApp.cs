@@ -12,7 +12,7 @@ namespace Waverless.Apps;
 [SuppressMessage(
     "Design",
     "CA1001",
-    Justification = "A CancellationTokenSource without a timer and a wait handle needs no disposal."
+    Justification = "A CancellationTokenSource without a timer or a wait handle needs no disposal."
 )]
 internal sealed class DeployedApp
 {

@@ -135,7 +135,7 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
             properties.Select(property => $"nameof({property})")
         );
         return new InvalidOperationException(
-            $"No index of {typeof(T).Name} serves this query. Add [Index({names})] to the type."
+            $"No index of {typeof(T).Name} can serve this query. Add [Index({names})] to the type."
         );
     }
 }

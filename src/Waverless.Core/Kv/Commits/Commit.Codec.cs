@@ -35,7 +35,7 @@ public sealed partial class Commit
         error = reader.Error;
         if (error is null && claimed != (uint)commit.OperationCount)
         {
-            error = $"commit: header says {claimed} operations, found {commit.OperationCount}";
+            error = $"commit: header declares {claimed} operations, found {commit.OperationCount}";
         }
 
         if (error is not null)

@@ -25,7 +25,7 @@ public static class FunctionContextFailureExtensions
             throw new InvocationRefusedException(
                 InvocationStatus.BadPayload,
                 $"'{context.Address}' requires a failed event, but its payload does not contain one. "
-                    + "Start this function only through dead letters."
+                    + "Use only a dead-letter trigger to start this function."
             );
         }
     }

@@ -54,7 +54,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             return InvocationResult.Fail(
                 InvocationStatus.Overloaded,
-                $"{AbandonedMax} functions of the app '{call.Address.App}' are still running after "
+                $"{AbandonedMax} invocations of the app '{call.Address.App}' are still running after "
                     + "their deadlines. Functions must observe their CancellationToken."
             );
         }

@@ -72,7 +72,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             var address = new FunctionAddress(version.App, functions[i].Name);
             if (!_registrations.TryGetValue(address, out var registration))
             {
-                missing.Add($"No .NET function was added as '{address}'.");
+                missing.Add($"No .NET function is registered as '{address}'.");
                 continue;
             }
 

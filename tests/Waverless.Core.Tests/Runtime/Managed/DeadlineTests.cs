@@ -261,7 +261,7 @@ public sealed class DeadlineTests
         var accepted = await bench.InvokeAsync();
 
         Assert.Equal(InvocationStatus.Overloaded, refused.Status);
-        Assert.Contains("256 functions of the app 't'", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("256 invocations of the app 't'", refused.Error, StringComparison.Ordinal);
         Assert.Equal(InvocationStatus.Completed, accepted.Status);
     }
 
