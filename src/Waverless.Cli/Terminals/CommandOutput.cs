@@ -68,7 +68,7 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     {
         foreach (var node in answer.List("silent"))
         {
-            Note($"Node {node} did not answer. Its data is missing.");
+            Note($"Node {node} did not respond. Its data is missing.");
         }
     }
 

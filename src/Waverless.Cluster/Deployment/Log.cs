@@ -9,7 +9,7 @@ internal static partial class Log
     [LoggerMessage(
         1527,
         LogLevel.Warning,
-        "The cluster's metadata had lost the deployment of '{App}'. Version {Hash} was restored."
+        "The deployment of '{App}' was missing from the cluster's metadata. Version {Hash} was restored."
     )]
     public static partial void DeploymentRestored(ILogger logger, string app, string hash);
 

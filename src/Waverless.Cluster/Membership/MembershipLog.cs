@@ -25,7 +25,7 @@ internal static partial class MembershipLog
     [LoggerMessage(
         1701,
         LogLevel.Information,
-        "Removed node {Node} from the view, because it was {State} for a long time."
+        "Removed node {Node} from the membership view, because it was {State} for a long time."
     )]
     public static partial void Forgotten(ILogger logger, NodeAddress node, MemberState state);
 
@@ -46,7 +46,7 @@ internal static partial class MembershipLog
         1703,
         LogLevel.Critical,
         "Another process with the id {Node} was started later at {Address} (boot {Other}, "
-            + "this one {Own}). This process has left the cluster. Give it another id, or stop it."
+            + "own boot {Own}). This process has left the cluster. Give it another id, or stop it."
     )]
     public static partial void Replaced(
         ILogger logger,

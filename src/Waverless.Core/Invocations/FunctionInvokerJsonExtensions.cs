@@ -52,7 +52,7 @@ public static class FunctionInvokerJsonExtensions
         {
             throw new InvocationRefusedException(
                 InvocationStatus.Failed,
-                $"'{address}' answered with status {result.HttpStatus}: {result.Text}"
+                $"'{address}' responded with status {result.HttpStatus}: {result.Text}"
             );
         }
 

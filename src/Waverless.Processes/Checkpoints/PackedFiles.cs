@@ -52,7 +52,7 @@ internal static class PackedFiles
         using var archive = ZipFile.OpenRead(packed);
         if (!long.TryParse(archive.Comment, CultureInfo.InvariantCulture, out var ticks))
         {
-            throw new InvalidDataException("The archive has no valid date.");
+            throw new InvalidDataException("The archive has no valid timestamp.");
         }
 
         if (archive.Entries.Count > CountMax)
@@ -69,7 +69,7 @@ internal static class PackedFiles
 
         return ticks >= 0 && ticks <= DateTime.MaxValue.Ticks
             ? new DateTime(ticks, DateTimeKind.Utc)
-            : throw new InvalidDataException("The archive has no valid date.");
+            : throw new InvalidDataException("The archive has no valid timestamp.");
     }
 
     private static string PathOf(ZipArchiveEntry entry, string folder)
@@ -78,7 +78,7 @@ internal static class PackedFiles
         return path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal)
             ? path
             : throw new InvalidDataException(
-                $"'{entry.FullName}' is outside of the archive's folder."
+                $"'{entry.FullName}' is outside the archive's folder."
             );
     }
 

@@ -18,7 +18,7 @@ internal sealed class ProcessMetrics
         _starts = meter.CreateHistogram(
             "waverless.process.start.duration",
             "s",
-            "Time until processes of apps were ready.",
+            "Startup time of app processes.",
             tags: null,
             new InstrumentAdvice<double>
             {
@@ -28,7 +28,7 @@ internal sealed class ProcessMetrics
         _checkpoints = meter.CreateCounter<long>(
             "waverless.process.checkpoints",
             "{checkpoint}",
-            "Checkpoints of processes."
+            "Attempts to checkpoint a process."
         );
     }
 

@@ -166,7 +166,7 @@ internal sealed class ManagementGuard(
             context.Response.Headers.RetryAfter = "60";
             return new Problem(
                 StatusTable.TooManyWrongKeys,
-                $"More than {FailedKeyThrottle.PerMinuteMax} wrong keys came from {from} within a minute. "
+                $"{from} sent more than {FailedKeyThrottle.PerMinuteMax} wrong keys within a minute. "
                     + "Try again in a minute."
             );
         }

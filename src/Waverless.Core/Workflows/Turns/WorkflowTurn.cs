@@ -338,7 +338,7 @@ internal sealed partial class WorkflowTurn(
         }
         else
         {
-            var text = _status.Error ?? $"The workflow '{_id}' was ended: {state}.";
+            var text = _status.Error ?? $"The workflow '{_id}' ended in the state {state}.";
             Reply(parent, WorkflowInputKind.Failure, null, Encoding.UTF8.GetBytes(text));
         }
     }
