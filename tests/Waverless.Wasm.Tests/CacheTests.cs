@@ -114,7 +114,7 @@ public sealed class CacheTests : IDisposable
         var otherFile = Assert.Single(Directory.GetFiles(_folder), name => name != file);
         File.Copy(otherFile, file, overwrite: true);
         await RunAsync();
-        Assert.Contains("another module", Assert.Single(_logger.Warnings), default);
+        Assert.Contains("a different module", Assert.Single(_logger.Warnings), default);
     }
 
     [Fact]

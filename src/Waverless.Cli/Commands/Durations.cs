@@ -8,7 +8,7 @@ namespace Waverless.Cli.Commands;
 /// </summary>
 internal static class Durations
 {
-    public const string Expected = "a time such as 500ms, 30s, 15m, 2h or 1d";
+    public const string Expected = "a duration such as 500ms, 30s, 15m, 2h or 1d";
 
     private static readonly (string Unit, double Ms)[] Units =
     [

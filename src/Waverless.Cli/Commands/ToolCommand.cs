@@ -78,7 +78,7 @@ internal sealed class ToolCommand : Command
                     ExitCode.Failed,
                     "unexpected",
                     $"{e.GetType().Name}: {e.Message}",
-                    "This is a bug in the tool. Please report it, with the command line."
+                    "This is a bug in the tool. Please report it and include the command line."
                 )
             );
             return ExitCode.Failed;

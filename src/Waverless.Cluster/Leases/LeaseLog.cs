@@ -16,7 +16,7 @@ internal static partial class LeaseLog
     )]
     public static partial void Unreachable(ILogger logger, string reason);
 
-    [LoggerMessage(3501, LogLevel.Information, "The database can be reached again.")]
+    [LoggerMessage(3501, LogLevel.Information, "The database is reachable again.")]
     public static partial void Reachable(ILogger logger);
 
     [LoggerMessage(

@@ -124,7 +124,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (!parts.IsReady || !takesShards())
             {
-                return Refuse("the node is not accepting shards now");
+                return Refuse("the node is not currently accepting shards");
             }
 
             if (shards.Any(shard => (uint)shard >= Shards.Count || IsOwn(shard)))
@@ -134,7 +134,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (!MakeRoom(shards))
             {
-                return Refuse($"the node is already receiving {MoveLimits.ImportsMax} moves");
+                return Refuse($"the node is already the target of {MoveLimits.ImportsMax} moves");
             }
 
             if (parts.PartitionsOf(shards).Count > 0)
@@ -154,7 +154,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
                     if (!await copies.OwnerHasDataAsync(partition, from, ct))
                     {
                         return Refuse(
-                            $"node {from} did not confirm that it has all data of {partition}"
+                            $"node {from} did not confirm that it has all the data for {partition}"
                         );
                     }
 

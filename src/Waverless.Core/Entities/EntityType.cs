@@ -129,7 +129,7 @@ public sealed class EntityType<T>
 
         return JsonSerializer.Deserialize(entry.Value.Span, _json)
             ?? throw new JsonException(
-                $"The key '{entry.Key}' contains null; expected JSON of {typeof(T).Name}."
+                $"The key '{entry.Key}' contains null; expected JSON for {typeof(T).Name}."
             );
     }
 }

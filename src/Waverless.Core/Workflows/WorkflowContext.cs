@@ -335,7 +335,7 @@ public sealed partial class WorkflowContext
             ? result
             : throw new StepFailedException(
                 function,
-                $"'{function}' responded with the status {result.HttpStatus}: "
+                $"'{function}' responded with status {result.HttpStatus}: "
                     + WorkflowLimits.Truncate(result.Text)
             );
     }

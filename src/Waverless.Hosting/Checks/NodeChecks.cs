@@ -53,7 +53,7 @@ internal sealed class NodeChecks(
                 found
             )
             {
-                Impact = "After this date, other nodes reject this node.",
+                Impact = "After this date, other nodes will reject this node.",
                 Fix =
                     "Create a new certificate for the node and restart the node "
                     + "(docs/cluster.md).",
@@ -86,7 +86,7 @@ internal sealed class NodeChecks(
             ? new Finding("data", FindingStatus.Warning, "'AcceptDataLoss' is set.")
             {
                 Impact =
-                    "If the data folder is missing at a later start, the node does not report the loss.",
+                    "If the data folder is missing at a later start, the node will not report the loss.",
                 Fix = "Remove the setting. It is meant for a single start.",
             }
             : new Finding(

@@ -52,7 +52,7 @@ internal sealed record JoinSettings(IConfigurationSection Section, JoinToken? To
         var node = ConfiguredNodes.Read(Section.GetSection(NodeKey), id);
         return node.Roles.HasFlag(NodeRoles.Meta)
             ? throw new ClusterSetupException(
-                $"'{Section.Path}:{NodeKey}:Spec' contains meta; expected master, worker or both. "
+                $"'{Section.Path}:{NodeKey}:Spec' contains 'meta'; expected master, worker or both. "
                     + "A joining node cannot hold the cluster's metadata."
             )
             : node;

@@ -101,7 +101,7 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
                 "parked",
                 app.Key,
                 app.Value,
-                "Parked events delay later events of the same keys"
+                "Parked events delay later events for the same keys"
             );
         }
 

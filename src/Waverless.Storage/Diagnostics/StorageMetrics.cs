@@ -104,7 +104,7 @@ internal sealed class StorageMetrics
                     ? [new Measurement<long>(free)]
                     : Array.Empty<Measurement<long>>(),
             "By",
-            "Free space on the disk of the store."
+            "Free space on the store's disk."
         );
     }
 

@@ -40,7 +40,7 @@ internal readonly record struct ManifestFile(ulong Number, ulong Length)
         if (!ExistsIn(folder))
         {
             // Fail now, because RocksDB would otherwise create a new, empty store in this folder.
-            throw Damaged(folder, "its file CURRENT is missing");
+            throw Damaged(folder, "its CURRENT file is missing");
         }
 
         var name = NameOf(folder);

@@ -104,11 +104,11 @@ internal static class CacheEntry
         Encoding.ASCII.GetBytes(fingerprint, expected);
         if (!entry.Slice(FingerprintAt, expected.Length).SequenceEqual(expected))
         {
-            return "it was compiled for another engine";
+            return "it was compiled for a different engine";
         }
 
         return entry.Slice(SourceAt, HashBytes).SequenceEqual(sourceHash)
             ? null
-            : "it was compiled from another module";
+            : "it was compiled from a different module";
     }
 }

@@ -79,7 +79,7 @@ public sealed class JoinRouteTests
             address,
             token,
             "Spec",
-            "contains meta",
+            "contains 'meta'",
             ("Waverless:Join:Node:Spec:0", "meta"),
             ("Waverless:Join:Node:Spec:1", "worker")
         );

@@ -83,7 +83,7 @@ internal static class IndexValue
                 break;
             default:
                 throw new NotSupportedException(
-                    $"Values of the type {typeof(T)} cannot be indexed; expected text, a number, a "
+                    $"Values of type {typeof(T)} cannot be indexed; expected text, a number, a "
                         + "date, a time, a Guid, a bool or an enum."
                 );
         }

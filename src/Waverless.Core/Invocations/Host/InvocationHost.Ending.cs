@@ -164,7 +164,7 @@ internal sealed partial class InvocationHost
             ? new FunctionOutcome(InvocationResult.Completed(), CompletionCommitted: true)
             : Failed(
                 InvocationStatus.Failed,
-                "Another run has already processed an event of the batch."
+                "Another run has already processed an event in this batch."
             );
 
     /// <summary>
