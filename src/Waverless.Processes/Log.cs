@@ -40,14 +40,14 @@ internal static partial class Log
     [LoggerMessage(
         6006,
         LogLevel.Information,
-        "Checkpoints of processes are available through CRIU."
+        "Process checkpoints are available through CRIU on this node."
     )]
     internal static partial void CheckpointsWork(ILogger logger);
 
     [LoggerMessage(
         6007,
         LogLevel.Information,
-        "Checkpoints of processes are not available through CRIU: {Reason}"
+        "Process checkpoints are not available through CRIU: {Reason}"
     )]
     internal static partial void CheckpointsUnusable(ILogger logger, string reason);
 
@@ -80,27 +80,27 @@ internal static partial class Log
     )]
     internal static partial void StandbyFailed(ILogger logger, string app, string reason);
 
-    [LoggerMessage(6012, LogLevel.Information, "Resource limits for processes of apps: {Summary}.")]
+    [LoggerMessage(6012, LogLevel.Information, "Resource limits for app processes: {Summary}.")]
     internal static partial void Bounds(ILogger logger, string summary);
 
     [LoggerMessage(
         6013,
         LogLevel.Information,
-        "Checkpoints of processes are available through CRaC in {Java}."
+        "Process checkpoints are available through CRaC in {Java}."
     )]
     internal static partial void CracFound(ILogger logger, string java);
 
     [LoggerMessage(
         6014,
         LogLevel.Information,
-        "App {App}: files for faster starts were received from another node."
+        "App {App}: files that speed up startup were received from another node."
     )]
     internal static partial void StartFilesFetched(ILogger logger, string app);
 
     [LoggerMessage(
         6015,
         LogLevel.Warning,
-        "App {App}: another node created files for faster starts, but they were rejected: {Reason}"
+        "App {App}: another node created files that speed up startup, but they were rejected: {Reason}"
     )]
     internal static partial void StartFilesRefused(ILogger logger, string app, string reason);
 }

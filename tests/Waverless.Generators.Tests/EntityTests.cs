@@ -94,7 +94,7 @@ public sealed class EntityTests
     }
 
     [Theory]
-    [InlineData("{Id}", "must begin with text")]
+    [InlineData("{Id}", "must begin with literal text")]
     [InlineData("a_", "must contain the name of a property")]
     [InlineData("a_{}", "without the name")]
     [InlineData("a_{*Id}", "must not contain '*'")]

@@ -24,7 +24,7 @@ internal static class PortCheck
             return new Finding(
                 "port",
                 FindingStatus.Problem,
-                $"Port {url.Port} is in use, but no node answers there."
+                $"Port {url.Port} is in use, but no node responds there."
             )
             {
                 Impact = "A node cannot listen on this port.",

@@ -244,7 +244,7 @@ internal sealed class CallRouter(
         if (route.Hops > CallLimits.HopsMax)
         {
             return CallPlace.Nowhere(
-                $"'{function.Address}' was forwarded {route.Hops} times and may not run on node "
+                $"'{function.Address}' was forwarded {route.Hops} times and cannot run on node "
                     + $"{picker.Self}. A call is forwarded at most {CallLimits.HopsMax} times."
             );
         }

@@ -115,7 +115,7 @@ internal sealed class RequestArgument
         : source == "Route" && !IsInRoute(name)
             ? $"receives the route value '{name}', but the route does not contain it"
         : !isHttp && !ParameterShape.IsOptional(parameter)
-            ? "receives a value from HTTP requests, but they do not start the function; expected "
+            ? "receives a value from HTTP requests, but the function has no HTTP trigger; expected "
                 + "[HttpTrigger] or a nullable parameter"
         : null;
 

@@ -57,7 +57,7 @@ internal static class HostJoin
         catch (OperationCanceledException e)
         {
             throw new ClusterSetupException(
-                $"'{settings.Section.Path}': {host}:{port} did not answer within {JoinTimeout}.",
+                $"'{settings.Section.Path}': {host}:{port} did not respond within {JoinTimeout}.",
                 e
             );
         }

@@ -51,7 +51,7 @@ internal sealed partial class FunctionInvoker
             entry.Trigger == TriggerKind.Http
             && function.IsDirect
             && function.Manifest.FindHttp(entry.Cause.Method ?? "")?.Call == CallKind.Direct
-                ? "answers the HTTP request itself, which is not recorded"
+                ? "responds to the HTTP request itself, which is not recorded"
             : entry.Trigger.IsKeyTrigger() && function.Manifest.ValueAtEvent
                 ? "has 'value: at_event', and the value at that time is not recorded"
             : RecordedTarget.LacksQuery(entry)

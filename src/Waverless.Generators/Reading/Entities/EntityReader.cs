@@ -147,7 +147,7 @@ internal sealed class EntityReader
 
     private static string? ValidatePattern(string text, string pattern, List<string?> names) =>
         text.StartsWith("{") || text.StartsWith("@") || text.StartsWith("~")
-            ? "must begin with text, such as 'booking_', and not with '@' or '~'"
+            ? "must begin with literal text, such as 'booking_', and not with '@' or '~'"
         : pattern.Contains("{*}") || pattern.Contains("*") ? "must not contain '*'"
         : names.Count == 0 ? "must contain the name of a property, as in 'booking_{Id}'"
         : names.Contains(null) ? "has a placeholder without the name of a property"
