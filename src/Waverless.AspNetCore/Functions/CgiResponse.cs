@@ -79,7 +79,7 @@ internal sealed class CgiResponse
 
             if (!TryApplyHeader(line, response, ref hasStatus))
             {
-                why = $"The function's response has the line '{Show(line)}'; {Expected}.";
+                why = $"The function's response has an invalid line '{Show(line)}'; {Expected}.";
                 return 0;
             }
         }

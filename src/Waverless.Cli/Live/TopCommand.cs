@@ -24,7 +24,7 @@ internal static class TopCommand
     public static Command Create() =>
         new ToolCommand(
             "top",
-            "Shows live data of the nodes, the busiest functions and current problems",
+            "Shows live data about the nodes, the busiest functions and current problems",
             "waverless top",
             "waverless top --count 1 --json"
         )

@@ -27,7 +27,7 @@ internal static partial class Log
         1544,
         LogLevel.Information,
         "{Shards} shards with {Partitions} partitions have moved to node {Node}: {Records} "
-            + "records, {Bytes} bytes. Commits waited for {Pause}."
+            + "records, {Bytes} bytes. Commits were paused for {Pause}."
     )]
     public static partial void Moved(
         ILogger logger,
@@ -69,13 +69,13 @@ internal static partial class Log
     )]
     public static partial void NodesAwaited(ILogger logger, string nodes);
 
-    [LoggerMessage(1550, LogLevel.Critical, "This node serves none of its data. {Reason}")]
+    [LoggerMessage(1550, LogLevel.Critical, "This node is not serving any of its data. {Reason}")]
     public static partial void DataMissing(ILogger logger, string reason);
 
     [LoggerMessage(
         1551,
         LogLevel.Warning,
-        "This node starts serving requests although data is missing. {Reason}"
+        "This node will serve requests although data is missing. {Reason}"
     )]
     public static partial void LossAccepted(ILogger logger, string reason);
 

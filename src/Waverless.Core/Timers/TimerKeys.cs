@@ -64,7 +64,7 @@ internal static class TimerKeys
         if (bytes is 0 or > TimerLimits.NameBytesMax)
         {
             throw new ArgumentException(
-                $"The name of the timer has {bytes} bytes as UTF-8; expected 1 to "
+                $"The name of the timer is {bytes} bytes long in UTF-8; expected 1 to "
                     + $"{TimerLimits.NameBytesMax}.",
                 nameof(name)
             );

@@ -40,7 +40,7 @@ internal static class JoinMessages
         {
             throw new JoinException(
                 JoinError.NotTrusted,
-                $"A join message has {length} bytes; expected 1 to {BytesMax}."
+                $"A join message is {length} bytes long; expected 1 to {BytesMax}."
             );
         }
 

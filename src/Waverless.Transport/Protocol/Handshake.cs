@@ -142,7 +142,7 @@ internal static class Handshake
 
         if (hello.Boot.Length > BootIdBytesMax)
         {
-            throw Malformed($"the boot id has {hello.Boot.Length} bytes");
+            throw Malformed($"the boot id is too long ({hello.Boot.Length} bytes)");
         }
     }
 

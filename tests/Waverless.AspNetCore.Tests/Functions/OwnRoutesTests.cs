@@ -209,7 +209,7 @@ public sealed class OwnRoutesTests
         Refused(
             ([FromHeader] string tenant) => tenant,
             f => f.OnMessage(),
-            "they do not start the function"
+            "no request starts the function"
         );
         Refused(
             ([FromRoute] int id) => id,

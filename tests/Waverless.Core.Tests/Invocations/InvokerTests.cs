@@ -19,7 +19,7 @@ public sealed class InvokerTests
             var app = await node.CallAsync("nobody/there");
 
             Assert.Equal(InvocationStatus.NotFound, function.Status);
-            Assert.Equal("The app 'app' has no function 'there'; it has: here.", function.Error);
+            Assert.Equal("The app 'app' has no function 'there'; available: here.", function.Error);
             Assert.Equal(InvocationStatus.NotFound, app.Status);
             Assert.Contains("'nobody'", app.Error, StringComparison.Ordinal);
 

@@ -20,7 +20,7 @@ public sealed class BadRequestTests(SharedNode shared)
     public async Task An_unknown_function_is_named_with_those_there_are()
     {
         using var answer = await shared.Node.CallAsync("fn2/nothing");
-        await answer.AssertProblemAsync(404, "not_found", "'fn2'", "'nothing'", "it has: fn2");
+        await answer.AssertProblemAsync(404, "not_found", "'fn2'", "'nothing'", "available: fn2");
         await shared.Node.AssertAliveAsync();
     }
 

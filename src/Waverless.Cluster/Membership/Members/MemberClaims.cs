@@ -125,7 +125,7 @@ internal sealed class MemberClaims(
             return;
         }
 
-        output.Changed(record, self.Record, "this node has refuted a claim");
+        output.Changed(record, self.Record, "this node has refuted a claim about its state");
         Announce();
     }
 

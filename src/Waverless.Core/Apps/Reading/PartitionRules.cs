@@ -34,7 +34,7 @@ internal static class PartitionRules
                     errors.Add(
                         rules[i].Line,
                         1,
-                        $"Keys of '{rules[i].Pattern}' can also match '{rules[j].Pattern}' in "
+                        $"Keys matching '{rules[i].Pattern}' can also match '{rules[j].Pattern}' on "
                             + $"line {rules[j].Line}, which assigns those keys to another partition",
                         "only one partition rule for each key"
                     );

@@ -10,7 +10,7 @@ internal static class CallRejection
         InvocationResult.Fail(
             InvocationStatus.NotFound,
             snapshot.Apps.TryGetValue(address.App, out var app)
-                ? $"The app '{address.App}' has no function '{address.Function}'; it has: "
+                ? $"The app '{address.App}' has no function '{address.Function}'; available: "
                     + string.Join(", ", app.Manifest.Functions.Take(16).Select(f => f.Name))
                     + "."
                 : KvRejection.UnknownApp(address.App)

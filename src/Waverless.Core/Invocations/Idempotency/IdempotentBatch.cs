@@ -94,7 +94,7 @@ internal static class IdempotentBatch
             )
             : CommitResult.Rejected(
                 CommitRejection.IdempotencyKeyReused,
-                "The idempotency key was already used for a batch with other content."
+                "The idempotency key was already used for a batch with different content."
             );
     }
 

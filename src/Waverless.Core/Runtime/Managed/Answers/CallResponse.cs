@@ -58,7 +58,7 @@ internal static class CallResponse
         {
             throw new InvocationRefusedException(
                 InvocationStatus.Failed,
-                $"'{callee}' answered{(caller is { } by ? $" '{by}'" : "")} with status "
+                $"'{callee}' responded{(caller is { } by ? $" to '{by}'" : "")} with status "
                     + $"{result.HttpStatus}: {result.Text}"
             );
         }

@@ -40,7 +40,7 @@ internal static class KeyTemplateSyntax
 
             if (name.Length > 0 && names.Contains(name))
             {
-                return $"has the placeholder '{name}' twice";
+                return $"contains the placeholder '{name}' twice";
             }
 
             names.Add(name.Length == 0 ? null : name);

@@ -111,7 +111,7 @@ internal sealed class RequestArguments
         if (_declaration.Manifest.Http.IsEmpty && !parameter.IsOptional)
         {
             throw new SignatureException(
-                $"The parameter {parameter} receives a value from HTTP requests, but they do not start "
+                $"The parameter {parameter} receives a value from HTTP requests, but no request starts "
                     + "the function; expected an HTTP trigger or a nullable parameter."
             );
         }
