@@ -130,8 +130,8 @@ internal sealed class IdleWait(TestSession session, Node node)
     }
 
     /// <summary>
-    /// Returns whether the node is idle. Yields first, so that application code resumed by a timer
-    /// can start. The node does not track that code.
+    /// Returns whether the node is idle. A timer may just have resumed application code that the node
+    /// does not track. The method therefore yields first to let such code start.
     /// </summary>
     private async Task<bool> IsIdleAsync()
     {

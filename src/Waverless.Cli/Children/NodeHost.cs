@@ -112,8 +112,8 @@ internal static class NodeHost
         waverless.Configure(options =>
         {
             options.Scheduler = scheduler.Name;
-            // A slow network is simulated with either Linux traffic control or a relay that supports
-            // only TCP. Always use TCP, so that the results of both methods are comparable.
+            // There are two ways to simulate a slow network: Linux traffic control and a relay. The
+            // relay supports only TCP. Use TCP for both, so that the results are comparable.
             options.Transport = TransportKind.Tcp;
         });
     }

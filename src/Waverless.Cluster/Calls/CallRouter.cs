@@ -39,8 +39,8 @@ internal sealed class CallRouter(
         var isBound = !function.IsStateless || route.IsIdempotent;
         if (isBound && function.Affinity.IsUnrestricted)
         {
-            // After too many hops, run the call on this node, which can also access the partition's
-            // keys. Otherwise, nodes that disagree about the owner would forward the call forever.
+            // Nodes that disagree about the owner could forward a call forever. After too many hops,
+            // run the call here instead. Any node can access the partition's keys.
             var isHere = leader == picker.Self || route.Hops > CallLimits.HopsMax;
             return isHere ? CallPlace.Local : CallPlace.On(leader);
         }
@@ -97,8 +97,8 @@ internal sealed class CallRouter(
         var reach = new ReachBudget(time);
         budget.RecordCall();
 
-        // Result of an earlier attempt that may have had effects. The caller receives this result if
-        // the later attempts do not start.
+        // Result of an earlier attempt that failed but may have started the function. If no later
+        // attempt starts the function, the caller receives this result.
         InvocationResult? doubt = null;
         for (var attempt = 1; ; attempt++)
         {
@@ -203,9 +203,9 @@ internal sealed class CallRouter(
         other is { } limit && limit < one ? limit : one;
 
     /// <summary>
-    /// Selects the node for an HTTP request to an app's own server. Prefers this node if the
-    /// function's affinity allows it. Key ownership does not matter, because reads and writes are
-    /// forwarded to the owner.
+    /// Selects the node for a request to an app that runs its own HTTP server. Prefers this node if
+    /// the function's affinity allows it. The node need not own the partition, because the app's
+    /// reads and writes are forwarded to the owner.
     /// </summary>
     private CallPlace PlaceOfExchange(DeployedFunction function, in CallRoute route)
     {
@@ -229,9 +229,10 @@ internal sealed class CallRouter(
     {
         var mayRunHere = allowed.IndexOf(picker.Self) >= 0;
 
-        // Avoid another hop if this node may run the function. A forwarded call then stays on this
-        // node. An RPC stays if the function is not bound to a partition, has no custom scheduler,
-        // and has no calls queued on this node.
+        // If this node may run the function, two kinds of calls stay here to save a hop:
+        // - A call that was already forwarded.
+        // - An RPC that is not bound to a partition. The function must use the default scheduler and
+        //   have no waiting calls on this node.
         var isNearest =
             route.Trigger == TriggerKind.Rpc
             && !picker.HasOwnScheduler(function)

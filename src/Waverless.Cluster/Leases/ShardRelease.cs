@@ -142,9 +142,9 @@ internal sealed class ShardRelease(LeaseParts parts)
             parts.Owners.Close(shard);
         }
 
-        // Remove the events and deadlines from memory. Then fence the shards, which makes them reject
-        // commits. The metadata shard cannot be fenced, but it rejects commits once the database
-        // records its new owner.
+        // Remove the events and deadlines from memory. Then fence the shards, so that they reject
+        // commits. Skip the metadata shard, which cannot be fenced. That shard rejects commits as
+        // soon as the database records the new owner.
         Drop(partitions);
         foreach (var shard in shards.Where(shard => shard != PartitionOwners.MetadataShard))
         {
@@ -166,8 +166,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>
-    /// Returns whether a shard can be moved to another node now. The shard must be loaded, so that
-    /// its locks can be revoked. A leaving node may move any shard.
+    /// Returns whether a shard can move to another node now. Normally only a loaded shard can move,
+    /// because its locks must be revoked first. If this node is leaving, any shard can move.
     /// </summary>
     private bool MayRelease(int shard) => IsLeaving || !parts.Owners.IsClosed(shard);
 

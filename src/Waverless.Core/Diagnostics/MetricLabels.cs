@@ -57,8 +57,9 @@ internal sealed class MetricLabels
     }
 
     /// <summary>
-    /// Returns the metric labels of an active function. A new function gets its own label unless
-    /// <see cref="FunctionsMax"/> is reached or the function's app has the label <see cref="Other"/>.
+    /// Returns the metric labels of an active function. Up to <see cref="FunctionsMax"/> functions
+    /// get their own label. The rest share the label <see cref="Other"/>. A function also uses the
+    /// shared label if its app has no label of its own.
     /// </summary>
     public FunctionLabels Function(FunctionAddress function)
     {

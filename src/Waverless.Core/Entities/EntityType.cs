@@ -65,8 +65,9 @@ public sealed class EntityType<T>
     internal ImmutableArray<EntityIndex<T>> Indexes { get; }
 
     /// <summary>
-    /// The index names, plus the entity version if the type has a migration. Stored entities are up
-    /// to date if <see cref="IndexState"/> contains the same list.
+    /// Lists the type's index names. If the type has a migration, the list ends with the entity
+    /// version, such as <c>#2</c>. <see cref="IndexState"/> stores the same list once all stored
+    /// entities are indexed and migrated.
     /// </summary>
     /// <remarks>
     /// The list is computed lazily, because the migration may be initialized after the constructor

@@ -48,8 +48,9 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Scale of the pseudo-random penalty that breaks ties between nodes, in milliseconds. A
-    /// stateless app always ranks the nodes in the same order, so it tends to run on the same nodes.
+    /// Scale in milliseconds of a pseudo-random penalty that is added to each node's cost to break
+    /// ties. For a stateless app, each node's penalty is fixed, so the app tends to run on the same
+    /// nodes.
     /// </summary>
     public float OrderMs { get; }
 

@@ -250,7 +250,7 @@ internal sealed class PackageFolder(
 /// <summary>An uploaded app that was loaded when the node started.</summary>
 /// <param name="Package">The uploaded package.</param>
 /// <param name="ReplacedHash">
-/// Content hash of the host's bundled app version, which the upload replaced. Null if the upload did
-/// not replace a bundled version.
+/// If the upload replaced a version that is bundled with the host, the content hash of that version.
+/// Otherwise, null.
 /// </param>
 internal sealed record StoredPackage(AppPackage Package, string? ReplacedHash);

@@ -13,8 +13,8 @@ internal readonly record struct Usage(long Keys, long Bytes)
     private const int ValueBytes = 2 * sizeof(long);
 
     /// <summary>
-    /// Reads the stored usage of a partition. Null if no commit has had a quota yet. Once the usage
-    /// is stored, every commit updates it.
+    /// Reads the stored usage of a partition. Returns null if usage is not tracked yet. Tracking
+    /// starts with the first commit that has a quota. Every later commit updates the usage.
     /// </summary>
     public static Usage? Load(IKeyspaceView keyspace, PartitionKeys keys)
     {

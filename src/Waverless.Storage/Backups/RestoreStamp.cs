@@ -61,18 +61,17 @@ internal static class RestoreStamp
     /// number.
     /// </summary>
     /// <remarks>
-    /// The number is higher than any that the partition may have used. Earlier revisions are rejected
-    /// afterwards, so the old changes are not needed.
+    /// The new number skips all revision numbers that the partition may have issued. The store
+    /// rejects earlier revisions from then on, so the old changes are not needed.
     /// </remarks>
     /// <param name="batch">Receives the records.</param>
     /// <param name="keys">Keys of the partition.</param>
     /// <param name="keyspace">The store.</param>
     /// <param name="now">Current time.</param>
     /// <param name="known">
-    /// Highest revision number that is known to have been issued. 0 to use the store's last
-    /// revision.
+    /// Highest issued revision number that the caller knows. 0 to use the store's last revision.
     /// </param>
-    /// <returns>The revision of the empty commit.</returns>
+    /// <returns>The revision number of the empty commit.</returns>
     public static ulong Jump(
         RecordBatch batch,
         PartitionKeys keys,

@@ -18,9 +18,9 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     /// Block size in bytes for write buffer allocations. 0 selects RocksDB's default of 1 MiB.
     /// </summary>
     /// <remarks>
-    /// The C allocator returns only large blocks to the operating system after a flush. The size is
-    /// 5/8 of the write buffer, so two blocks hold a full buffer. If that size is too small to be
-    /// returned, the default is used.
+    /// Large blocks save memory, because the C allocator returns them to the operating system after a
+    /// flush. A block is 5/8 of the write buffer, so a full buffer needs two blocks. A small write
+    /// buffer uses the default, because the allocator may keep its blocks anyway.
     /// </remarks>
     public long ArenaBlockBytes =>
         WriteBufferBytes * 5 / 8 is > KeptByAllocatorMax and var bytes ? bytes : 0;

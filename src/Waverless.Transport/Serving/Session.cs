@@ -21,8 +21,9 @@ namespace Waverless.Transport.Serving;
 internal sealed class Session
 {
     /// <summary>
-    /// The session ends if no data arrives for <see cref="TransportLimits.DeadAfter"/> multiplied by
-    /// this factor. The other node sends several pings within that time.
+    /// The session's idle timeout as a multiple of <see cref="TransportLimits.DeadAfter"/>. The
+    /// session ends if no data arrives for that long. A healthy peer sends several pings in that
+    /// time.
     /// </summary>
     private const int DeadFactor = 2;
     private const int ChannelsMax = 64;

@@ -17,8 +17,8 @@ internal readonly record struct PoolPlan(int Slots, ulong SlotBytes)
     internal const ulong SlotBytesFull = 4UL << 30;
 
     /// <summary>
-    /// Slot size for processes with limited address space. Guests can use up to 256 MiB, and their
-    /// memory accesses are checked.
+    /// Slot size for processes with limited address space. A guest can use up to 256 MiB, and its
+    /// memory accesses need bounds checks.
     /// </summary>
     internal const ulong SlotBytesSmall = 256UL << 20;
 

@@ -78,8 +78,9 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
             seen = now.Number;
         }
 
-        // If another node owns the partition, this node does not know the incarnation of that node's
-        // store and cannot build a start revision.
+        // A start revision needs the store's incarnation, which is unknown if another node owns the
+        // partition. In that case, watch from the start of the change log. The loop skips the old
+        // changes.
         var after =
             node.Cluster?.Homes.IsServed(partition) == false
                 ? default

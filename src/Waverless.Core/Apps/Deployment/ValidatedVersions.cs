@@ -12,8 +12,8 @@ internal sealed class ValidatedVersions
 
     /// <summary>Stores a version, replacing the stored version of the same app.</summary>
     /// <returns>
-    /// The replaced version, or null if there was none. If the collection is closed, returns
-    /// <paramref name="tried"/>. The caller must dispose the returned version.
+    /// The version that the caller must dispose: the replaced version, or null if there was none.
+    /// After <c>Close</c>, the method stores nothing and returns <paramref name="tried"/>.
     /// </returns>
     public ValidatedVersion? Store(string app, ValidatedVersion tried)
     {

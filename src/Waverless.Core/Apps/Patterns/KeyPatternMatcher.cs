@@ -10,9 +10,10 @@ internal static class KeyPatternMatcher
     /// that matches the placeholder at index <paramref name="captured"/>.
     /// </summary>
     /// <remarks>
-    /// The placeholder <c>{}</c> is greedy, but does not consume the start of the literal that
-    /// follows it. A match is never ambiguous, because placeholders are separated by a character that
-    /// <c>{}</c> does not match.
+    /// The placeholder <c>{}</c> takes as many characters as it can, but leaves those that the next
+    /// literal needs. For example, in the pattern <c>{}s_{}</c>, the first placeholder takes
+    /// <c>cart</c> from the key <c>carts_7</c>. A key can match in only one way, because there is
+    /// always a separator, such as <c>_</c>, between two placeholders.
     /// </remarks>
     public static bool Match(
         ImmutableArray<PatternToken> tokens,

@@ -154,8 +154,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
         (position.DueMs, position.Priority, position.Revision, position.Ordinal);
 
     /// <summary>
-    /// Returns whether a message's position comes after <c>_floor</c>, the position up to which
-    /// delayed messages have already been read from disk.
+    /// Returns whether a position comes after <c>_floor</c>. The delayed messages up to <c>_floor</c>
+    /// have already been read from disk.
     /// </summary>
     private bool IsAfterFloor(EventPosition position) =>
         Order(position).CompareTo(Order(_floor)) > 0;

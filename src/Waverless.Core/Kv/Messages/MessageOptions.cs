@@ -32,8 +32,9 @@ public sealed record MessageOptions
     public string? OrderingKey { get; init; }
 
     /// <summary>
-    /// Selects the partition of the target app in which the function runs. This is the partition of
-    /// the keys that have this value in their partition placeholder.
+    /// Selects the partition of the target app in which the function runs. For example, if the keys
+    /// <c>cart_{}</c> are partitioned by their placeholder, the value <c>alice</c> selects the
+    /// partition of <c>cart_alice</c>.
     /// </summary>
     /// <value>
     /// 1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null, which uses the
