@@ -6,9 +6,9 @@ namespace Waverless.Jobs;
 
 /// <summary>
 /// Marks a message as a job. The tag is stored in <see cref="EventRecord.Key"/>, because earlier
-/// versions ignore that field for messages. The format is five lines: <c>job</c>, <c>Key</c>,
-/// <c>Then</c>, <c>OnFailure</c> and <c>User</c>. The HTTP request follows if the job's function
-/// reads it.
+/// versions ignore that field for messages. The encoded tag has five lines: the word <c>job</c>,
+/// followed by <c>Key</c>, <c>Then</c>, <c>OnFailure</c> and <c>User</c>. If the job's function reads
+/// the HTTP request, the request is stored after these lines.
 /// </summary>
 /// <param name="Key">The <see cref="JobId.Key"/> part of the job's id.</param>
 /// <param name="Then">Function that runs after a success. Null if there is none.</param>

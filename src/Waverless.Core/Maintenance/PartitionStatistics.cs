@@ -7,7 +7,7 @@ namespace Waverless.Maintenance;
 /// <param name="Id">Id of the partition.</param>
 /// <param name="Keys">
 /// Number and size of the app's keys and values. If the app has ever had a quota, the numbers are
-/// exact and include its blobs.
+/// exact and include the app's blobs.
 /// </param>
 /// <param name="Events">
 /// Number and size of event records by state. States without events are omitted.

@@ -119,8 +119,8 @@ public static class FunctionContextWorkflowExtensions
         var batch = new KvBatch();
         if (message.Options.Delay > TimeSpan.Zero)
         {
-            // A workflow can receive events and cancellations only if it has a status record. The
-            // start is delayed, so send an additional message that creates the record immediately.
+            // A workflow needs a status record to receive events and cancellations. A delayed start
+            // would create the record too late, so send an extra message that creates the record now.
             var announce = new WorkflowInput(WorkflowInputKind.Announce);
             batch.Add(
                 message with

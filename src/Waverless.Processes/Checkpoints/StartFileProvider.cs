@@ -21,8 +21,9 @@ internal sealed class StartFileProvider : IAsyncDisposable
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Maximum number of times to check whether a process has completed a call. After the last check,
-    /// the cache files are created anyway, unless <see cref="IStartFiles.IsWrittenOnExit"/> is true.
+    /// Maximum number of checks for a process's first completed call. After the last check, the
+    /// provider stops waiting and creates the cache files. The limit does not apply if
+    /// <see cref="IStartFiles.IsWrittenOnExit"/> is true.
     /// </summary>
     private const int ChecksMax = 10;
 
@@ -50,8 +51,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a process with the prepared start files. If these files do not exist yet, the first
-    /// process records the data from which they are created.
+    /// Starts a process with the cache files. If the files do not exist yet, the first process
+    /// records the data that is needed to create them.
     /// </summary>
     public async Task<ProcessInstance> StartAsync(
         StartPlan plan,

@@ -39,8 +39,9 @@ internal sealed class ChangeLogTrimmer(EngineContext context, PartitionKeys keys
     }
 
     /// <summary>
-    /// Adds deletions to <paramref name="batch"/> if the change log exceeds its limit by at least an
-    /// eighth. Returns the newest revision that is removed once the batch is written.
+    /// Trims the change log by adding deletions to <paramref name="batch"/>. Does nothing until the
+    /// log exceeds its limit by an eighth. Returns the log's floor (the newest removed revision),
+    /// which applies once the batch is written.
     /// </summary>
     /// <remarks>
     /// Partitions with a shared log use this method, because the shared log must also record the

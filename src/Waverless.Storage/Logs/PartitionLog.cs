@@ -40,8 +40,8 @@ internal sealed class PartitionLog
     public bool KeepsScheduler => _source.KeepsScheduler;
 
     /// <summary>
-    /// Outcome for a group of commits that changed nothing. The commits are rejected if the local
-    /// copy of the partition may be outdated. Otherwise, they succeed.
+    /// Outcome for a group of commits that changed nothing. Such commits succeed unless the local
+    /// copy of the partition may be outdated.
     /// </summary>
     public WriteOutcome ReadOutcome => _source.MayRead() ? WriteOutcome.Written : Unavailable();
 
@@ -83,9 +83,9 @@ internal sealed class PartitionLog
     }
 
     /// <summary>
-    /// Appends the records of a function's transaction to the log and then writes them to the local
-    /// copy of the partition. All earlier commits must be confirmed. No fsync is needed, because the
-    /// local copy is discarded after a crash.
+    /// Writes the records of a function's transaction, first to the log and then to the local copy of
+    /// the partition. Call this method only after all earlier commits are confirmed. The local write
+    /// needs no fsync, because the copy is discarded after a crash.
     /// </summary>
     public async ValueTask<WriteOutcome> WriteAsync(
         RecordBatch batch,

@@ -128,8 +128,9 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Returns whether this node is out of sync with the metadata store. True if the store was rolled
-    /// back, or if this node still lacks the placement map that the previous check found.
+    /// Returns whether this node is out of sync with the metadata store. There are two cases: the
+    /// store was rolled back, or the node has missed a placement map. A map counts as missed if the
+    /// previous check found it and the node still has an older one.
     /// </summary>
     private async Task<bool> HasLostChangesAsync(CancellationToken ct)
     {
@@ -182,8 +183,9 @@ internal sealed class MapFollower(
             await EnterAsync(map, hasGreeted, ct);
         }
 
-        // The coordinator needs this registration to create the first placement map. No metadata
-        // change is missed: the reads below cover earlier changes, and the watch covers later ones.
+        // Register even if there is no placement map yet: the coordinator needs the registration to
+        // create the first map. The reads below see all changes before the registration, and the
+        // watch sees all later changes.
         var position = await store.RegisterAsync(homes.Self, bootId, ct);
         Volatile.Write(ref _registration, position.Number);
         await entry.RestoreAsync(Members, homes.Self == homes.Coordinator, ct);
@@ -223,9 +225,10 @@ internal sealed class MapFollower(
             return;
         }
 
-        // Determine whether this node has run in the cluster before. An earlier registration normally
-        // shows this. If there was no placement map at startup, assume that the node has run before,
-        // unless the cluster is new.
+        // The check for data loss needs to know whether this node has run in the cluster before.
+        // Normally, an earlier registration proves that. If the placement map was missing at startup,
+        // the registration may be lost too. In that case, assume an earlier run unless the cluster is
+        // new.
         var wasHere = _hadNoMap ? !await store.IsOriginalAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -266,9 +269,9 @@ internal sealed class MapFollower(
     {
         if (!homes.TryUpdate(map) && !map.HasSameHistory(homes.Map))
         {
-            // The new placement map does not derive from this node's map, so their epochs are not
-            // comparable. Replacing the map is safe: EnterAsync has already checked the store. If
-            // data is missing, the node either serves no data or has accepted the loss.
+            // The two maps have different histories, so their epochs cannot be compared. Adopt the
+            // new map anyway. EnterAsync has already checked this node's store for data loss. A node
+            // with data loss serves no data unless the loss was accepted.
             homes.Adopt(map);
         }
 

@@ -19,7 +19,7 @@ internal sealed record StoreLoss(string Code, string Text)
 
     /// <summary>
     /// Whether the node can be configured to start despite the data loss. False if the store would
-    /// reuse revision numbers, because other nodes would then discard new messages as duplicates.
+    /// reuse revision numbers. Other nodes would discard messages with reused numbers as duplicates.
     /// </summary>
     public bool CanBeAccepted { get; init; } = true;
 

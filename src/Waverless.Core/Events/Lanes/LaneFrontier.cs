@@ -12,8 +12,8 @@ internal sealed class LaneFrontier
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // Lowest priority number whose events have not been read from disk since the node started.
-    // Higher numbers are also unread. 256 if all priorities have been read.
+    // Priorities from this number upwards have not been read from disk since the node started. The
+    // value is 256 if all priorities have been read.
     private int _unknownFrom = byte.MaxValue + 1;
 
     // Priority at which the current read from disk starts.
@@ -94,8 +94,8 @@ internal sealed class LaneFrontier
     /// </summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // Advance past the last record that was read from disk. The caller skips TryAdvanceByRead
-        // for a record that cannot be decoded.
+        // The caller does not call TryAdvanceByRead for a record that cannot be decoded. Advance past
+        // the last record here, so that such a record is not read again.
         if (last != default)
         {
             TryAdvanceByRead(last);

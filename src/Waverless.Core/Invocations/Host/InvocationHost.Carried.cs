@@ -17,8 +17,8 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.RecordGet(Call.Address.App, began, read.Length);
 
-        // If the triggering key has a small value, that value is sent with the event. Reading it on
-        // another node needs no round trip, so the traffic statistics do not count one.
+        // An event can carry the value of its triggering key if the value is small. The traffic
+        // statistics therefore need not count a round trip for reading that value.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.RecordRead(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.RecordRead(key.Span, read.Number);

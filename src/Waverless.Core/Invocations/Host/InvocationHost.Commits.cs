@@ -89,8 +89,8 @@ internal sealed partial class InvocationHost
 
     /// <summary>Returns whether the function may continue before its commit is durable.</summary>
     /// <remarks>
-    /// This is safe only if a lost commit also discards all later effects of the function. The
-    /// triggering event then runs again.
+    /// A commit that is not durable can still be lost, and the triggering event then runs again.
+    /// Continuing is therefore safe only if the function's later effects would be lost too.
     /// </remarks>
     private bool MayContinueEarly(DeployedFunction function, KvBatch batch, bool reachesOther) =>
         _isEarly

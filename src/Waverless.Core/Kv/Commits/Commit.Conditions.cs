@@ -80,9 +80,9 @@ public sealed partial class Commit
     /// </summary>
     /// <param name="allowed">Maximum number of timers and of delayed messages.</param>
     /// <param name="isReserve">
-    /// Whether the limit includes the capacity reserved for triggered functions. A commit that exceeds
-    /// the limit is rejected with <see cref="CommitRejection.StorageFull"/> if true, and with
-    /// <see cref="CommitRejection.Overloaded"/> if false.
+    /// Whether the limit includes the capacity reserved for triggered functions. If true, the
+    /// rejection reason is <see cref="CommitRejection.StorageFull"/>. If false, the reason is
+    /// <see cref="CommitRejection.Overloaded"/>.
     /// </param>
     internal void LimitDeferred(DeferredCounts allowed, bool isReserve)
     {

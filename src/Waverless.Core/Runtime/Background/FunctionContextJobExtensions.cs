@@ -17,8 +17,9 @@ public static class FunctionContextJobExtensions
     /// <summary>Enqueues a job and returns its id.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="function">
-    /// Function that receives messages and is declared with <c>Sends</c>, as <c>app/function</c>,
-    /// or just the name of a function of the same app.
+    /// Function that runs the job, as <c>app/function</c>. Within the same app, the function's name
+    /// is enough. The function must receive messages, and the caller must declare it with
+    /// <c>Sends</c>.
     /// </param>
     /// <param name="payload">Payload of the job. It is copied.</param>
     /// <param name="options">

@@ -14,9 +14,9 @@ namespace Waverless.Runtime.Managed;
 /// the platform or its services. The number of these delegates is limited.
 /// </para>
 /// <para>
-/// In two cases, the invocation waits for the delegate. A delegate that blocks its thread cannot be
-/// aborted in .NET. A delegate that was started by an event is awaited even after its deadline, so
-/// that a retry of the event cannot run at the same time.
+/// The invocation does wait for the delegate in two cases. First, the delegate blocks its thread:
+/// .NET cannot abort such a delegate. Second, an event started the delegate: waiting past the
+/// deadline prevents a retry of the event from running at the same time.
 /// </para>
 /// </remarks>
 internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction[] functions)

@@ -13,8 +13,8 @@ internal static class StatisticsLimits
     public const int ReportBytesMax = 640;
 
     /// <summary>
-    /// Minimum number of bytes allowed for function statistics in a load report. The allowance
-    /// shrinks to this value as the cluster grows.
+    /// Lower bound of the size limit for function statistics in a load report, in bytes. The limit
+    /// shrinks as the cluster grows, but never below this value.
     /// </summary>
     public const int ReportBytesMin = 160;
 

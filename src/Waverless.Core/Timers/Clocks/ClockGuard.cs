@@ -79,8 +79,8 @@ internal sealed class ClockGuard : IDisposable
     }
 
     /// <summary>
-    /// Starts to monitor the clock. Also starts to correct the stored times of each partition that is
-    /// marked as written while the clock was ahead.
+    /// Starts monitoring the clock. If a partition was written while the clock was ahead, also starts
+    /// correcting the partition's stored times.
     /// </summary>
     public void Start()
     {
