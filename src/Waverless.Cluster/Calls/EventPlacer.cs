@@ -11,13 +11,13 @@ namespace Waverless.Cluster.Calls;
 /// <summary>Selects the node on which each event runs.</summary>
 /// <remarks>
 /// <para>
-/// An event normally runs on the owner of its partition. It can run remotely if the owner is busy or
-/// is excluded by the function's affinity.
+/// An event normally runs on the owner of its partition. It can run remotely if the owner is busy
+/// or is excluded by the function's affinity.
 /// </para>
 /// <para>
-/// When an event runs remotely, the function's commit also completes the event, unless the event is
-/// already complete. If the remote node is lost, another node runs the event. If the function exceeds
-/// its deadline, this node waits for the function to end.
+/// In a remote run, the function's commit also marks the event as complete, if the event is still
+/// pending. If the remote node is lost, another node runs the event. If the function exceeds its
+/// deadline, this node waits for the function to end.
 /// </para>
 /// </remarks>
 internal sealed class EventPlacer(

@@ -7,8 +7,8 @@ internal static class MoveKeys
     public const string Map = "map";
 
     /// <summary>
-    /// Key that marks the metadata as created together with the cluster. The key is missing if the
-    /// nodes restored the placement map after the metadata was lost.
+    /// Key of a marker that is written when the cluster is created. A missing marker means that the
+    /// metadata was lost and the nodes restored the placement map.
     /// </summary>
     public const string Founded = "founded";
 
@@ -25,8 +25,9 @@ internal static class MoveKeys
     /// placement map.
     /// </summary>
     /// <remarks>
-    /// A shard move fails if its source or target node registers again. A node therefore registers
-    /// again to abort an unfinished move before it deletes that move's partitions.
+    /// The registration acts as a fence: a shard move can commit only if the registrations of its
+    /// source and target nodes are unchanged. To abort an unfinished move, a node registers again.
+    /// The node can then safely delete the partitions of the move.
     /// </remarks>
     public static string RegistrationOf(NodeId node) => "greeting/" + node;
 }

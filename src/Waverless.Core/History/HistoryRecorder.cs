@@ -25,9 +25,12 @@ internal sealed class HistoryRecorder(
     public HistoryId IdOf(ulong number) => new(node, _boot, number);
 
     /// <summary>
-    /// Creates a span for an invocation when tracing is disabled. The history uses spans to find out
-    /// which invocation caused another. Starts a new trace if the invocation does not belong to one.
+    /// Creates a span for an invocation. If the invocation has no trace, also starts a new trace.
     /// </summary>
+    /// <remarks>
+    /// Used when tracing is disabled, because the history still needs spans to link each invocation
+    /// to its cause.
+    /// </remarks>
     public TraceRef TraceOf(Invocation call)
     {
         // Multiplying by an odd constant gives each invocation id a different span id.

@@ -116,8 +116,9 @@ public sealed class KvBatch
     /// and triggers the same functions as any other write.
     /// </summary>
     /// <remarks>
-    /// Adds one condition to the batch: the blob must still exist. Disposing the blob's writer before the
-    /// commit deletes the blob, unless a function opened the writer.
+    /// Adds one condition to the batch: the blob must still exist. In host code, keep the blob's
+    /// writer open until the commit, because disposing the writer deletes an uncommitted blob. A
+    /// writer that a function opened can be disposed earlier.
     /// </remarks>
     /// <param name="blob">The blob.</param>
     public KvBatch SetBlob(KvBlob blob)

@@ -37,8 +37,8 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     internal bool ServesHttp { get; init; }
 
     /// <summary>
-    /// Whether the app's functions can cause side effects only through <c>IInvocationHost</c>.
-    /// If so, an event can start a function before the commit that contains the event is durable.
+    /// Whether the app's functions can cause side effects only through <c>IInvocationHost</c>. Such
+    /// a function can start early, before its triggering event is durable.
     /// </summary>
     internal bool IsContained { get; init; }
 

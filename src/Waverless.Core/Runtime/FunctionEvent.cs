@@ -48,10 +48,13 @@ public sealed class FunctionEvent
         : Id.Revision;
 
     /// <summary>
-    /// Value of the key at the time of the event, or the removed value if the key was deleted or
-    /// has expired. Null unless the function declares <c>value: at_event</c> and the value is at
-    /// most 16 KiB long. If the property is null, the function must read the key.
+    /// Value of the key at the time of the event. For a deleted or expired key, the property
+    /// returns the removed value.
     /// </summary>
+    /// <remarks>
+    /// The value is available only if the function declares <c>value: at_event</c> and the value is
+    /// at most 16 KiB long. Otherwise the property is null, and the function must read the key.
+    /// </remarks>
     public ReadOnlyMemory<byte>? Value =>
         (_record.Flags & EventFlags.HasValue) != 0
             ? _record.Payload

@@ -56,8 +56,8 @@ public sealed partial class WorkflowContext
 
     /// <summary>Token that is cancelled when the workflow is cancelled.</summary>
     /// <remarks>
-    /// Cancellation waits until the functions that the workflow has called have ended, unless the
-    /// workflow's code no longer matches its history.
+    /// If the workflow has called functions, the token is cancelled only after they have ended. A
+    /// workflow whose code no longer matches its history is cancelled without this wait.
     /// </remarks>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
 

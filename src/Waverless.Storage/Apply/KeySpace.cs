@@ -18,8 +18,9 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// Functions that have ever had events, listed per event state. For ready events, the entries
-    /// also store the position at which reads start, one per priority.
+    /// Registry of functions. A function has one record for each state in which it has ever had
+    /// events. The record for ready events also stores where reads start, with one position per
+    /// priority.
     /// </summary>
     Functions = 4,
 

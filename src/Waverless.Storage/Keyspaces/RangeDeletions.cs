@@ -4,13 +4,14 @@ using Waverless.Storage.Apply;
 namespace Waverless.Storage.Keyspaces;
 
 /// <summary>
-/// Decides which reads can skip RocksDB's check for range deletions, which saves about 0.1 µs per
-/// read.
+/// Decides which reads can skip RocksDB's check for range deletions. Skipping the check saves about
+/// 0.1 µs per read.
 /// </summary>
 /// <remarks>
-/// The store uses range deletions only for change log records, records of events accepted from other
-/// partitions, and whole partitions. A range deletion can therefore cover a value or an event only if
-/// its partition reuses the number of a deleted partition.
+/// The store uses range deletions only for the change log, for the list of accepted events, and for
+/// whole partitions. Reads of values and events can therefore skip the check. The exception is a
+/// partition that reuses the number of a deleted partition, because the old range deletion covers
+/// its keys.
 /// </remarks>
 internal static class RangeDeletions
 {

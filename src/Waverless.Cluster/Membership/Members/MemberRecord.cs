@@ -40,8 +40,8 @@ internal sealed record MemberRecord(
     public bool IsPresent => Health is MemberHealth.Alive or MemberHealth.Suspect;
 
     /// <summary>
-    /// This record if it claims that the node is not alive, otherwise null. Such a claim is sent to
-    /// the affected node, which can then refute the claim.
+    /// Returns this record if it claims that the node is not alive, and null otherwise. The caller
+    /// sends the record to the accused node, so that the node can refute the claim.
     /// </summary>
     public MemberRecord? IfAccused => Health == MemberHealth.Alive ? null : this;
 

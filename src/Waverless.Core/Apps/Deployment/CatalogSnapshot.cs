@@ -68,8 +68,9 @@ internal sealed class CatalogSnapshot
     }
 
     /// <summary>
-    /// Creates the next snapshot after one app has changed. Rebuilds only the triggers on that app's
-    /// keys, and the triggers on the keys of the apps that its old or new version watches.
+    /// Creates the next snapshot after one app has changed. Triggers are indexed by the app that
+    /// owns the keys. This method rebuilds only the indexes of the changed app and of the apps that
+    /// it watches, before or after the change.
     /// </summary>
     private CatalogSnapshot Next(
         Dictionary<string, DeployedApp> apps,

@@ -23,9 +23,8 @@ public sealed record AppPackage(
     /// Whether the package was loaded from the node's store or from a configured folder.
     /// </summary>
     /// <remarks>
-    /// A package is normally rejected if it has settings that have no effect. A restored package
-    /// only gets warnings for these settings, because the host may have accepted the package
-    /// before.
+    /// Settings that have no effect normally cause a package to be rejected. In a restored package,
+    /// they only cause warnings, so that an app that was accepted earlier still loads.
     /// </remarks>
     internal bool IsRestored { get; init; }
 

@@ -19,8 +19,8 @@ internal static class IndexText
     private const int EscapedOffset = 0x30;
     private const byte TruncationMark = (byte)'~';
 
-    // U+E000 to U+FFFF sort after supplementary characters in UTF-16, but before them in UTF-8. To get
-    // the UTF-16 order, characters in this range are prefixed with U+10FFFF.
+    // UTF-16 sorts U+E000 to U+FFFF after the supplementary characters, but UTF-8 sorts them
+    // before. Prefixing them with the highest code point, U+10FFFF, restores the UTF-16 order.
     private const int FirstHigh = 0xE000;
     private const int LastHigh = 0xFFFF;
     private const int Largest = 0x10FFFF;

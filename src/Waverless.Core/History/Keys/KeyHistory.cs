@@ -52,8 +52,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
             };
         }
 
-        // The change log has no entry for the key up to the requested time. The key may already
-        // have had its current value then, if that value is older than the log.
+        // The change log shows no change of the key up to the requested time. If the current value
+        // is older than the log, the key may already have had this value at the requested time.
         if (
             now.Found
             && now.Number <= found.Floor

@@ -47,8 +47,9 @@ internal sealed class TextPattern
     }
 
     /// <summary>
-    /// Searches for the pattern's longest ASCII substring. Tests the substring's first and last
-    /// byte at 16 positions at once, and compares the rest only where both bytes match.
+    /// Returns whether the input contains the pattern's longest ASCII substring. Uses SIMD to test
+    /// 16 start positions at once. A position is compared in full only if the substring's first and
+    /// last bytes match there.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool HasPart(ReadOnlySpan<byte> utf8)

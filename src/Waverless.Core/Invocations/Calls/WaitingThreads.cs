@@ -12,8 +12,9 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Records that a guest thread waits for a free slot of a function. Returns false if the wait
-    /// would deadlock: all guest threads would be blocked while an awaited function needs a thread.
+    /// Records that a guest thread starts to wait for a slot of a function. Returns false if the
+    /// wait would deadlock. A deadlock occurs when all guest threads wait for slots, and a call
+    /// that holds one of these slots waits for a thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {
