@@ -34,9 +34,9 @@ internal static class RequestTarget
         && !target.Contains('#', StringComparison.Ordinal);
 
     /// <summary>
-    /// Returns whether the raw request path matches the routed path. URL rewriting and the removal
-    /// of dot segments cause a mismatch. The routed path can still contain <c>%2F</c>, which
-    /// servers do not decode.
+    /// Returns whether the raw request path matches the routed path, ignoring percent-encoding. The
+    /// paths differ if the URL was rewritten or dot segments were removed. The routed path may need
+    /// decoding too, because servers do not decode <c>%2F</c>.
     /// </summary>
     private static bool MatchesPath(string written, string path)
     {

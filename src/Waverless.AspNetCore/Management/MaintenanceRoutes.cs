@@ -45,8 +45,8 @@ internal sealed class MaintenanceRoutes(
     }
 
     /// <summary>
-    /// Counts a request as running until its response starts. A client that has the response can
-    /// therefore send the next request at once.
+    /// Handles a request and counts it as running until its response starts. If the request were
+    /// counted any longer, the client's next request could be rejected as concurrent.
     /// </summary>
     private static async Task CountAsync(
         HttpContext context,

@@ -205,8 +205,8 @@ internal sealed class CatalogStore(IKvStore store)
         var into = new ArrayBufferWriter<byte>(PieceBytes);
         for (var piece = 0; ; piece++)
         {
-            // The number of pieces may be unknown, because an interrupted upload has not stored the
-            // package's length. Stop at the first missing piece.
+            // Delete pieces until one is missing. The number of pieces may be unknown, because an
+            // interrupted upload does not store the package's length.
             KvKey key = CatalogKeys.PieceOf(hash, piece);
             into.ResetWrittenCount();
             if (!(await store.GetAsync(key, into, ct)).Found)

@@ -66,14 +66,15 @@ internal static class MoveLimits
     public static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Maximum time that a new coordinator process delays shard moves while node records are missing.
-    /// The delay gives running nodes time to restore their records in the metadata.
+    /// Maximum time that a newly started coordinator waits for missing node records before it moves
+    /// shards. The wait lets running nodes restore their records in the metadata.
     /// </summary>
     public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Minimum interval between increments of <see cref="NodeStateStore.StartCount"/>. The node saves this
-    /// counter in both its store and the metadata to detect a data folder restored from an old copy.
+    /// Minimum interval between increments of <see cref="NodeStateStore.StartCount"/>. The node saves
+    /// the counter in its store and in the metadata. A lower value in the store shows that the data
+    /// folder is an old copy.
     /// </summary>
     public static readonly TimeSpan CounterInterval = TimeSpan.FromMinutes(1);
 

@@ -139,8 +139,8 @@ public static class WaverlessTelemetry
     public const string EventBacklog = "waverless.event.backlog";
 
     /// <summary>
-    /// Histogram in seconds: time from the commit or due time of an event to the start of its first
-    /// run, by app and function.
+    /// Histogram in seconds: how long an event waits for its first run, by app and function. The wait
+    /// starts when the event is committed or becomes due.
     /// </summary>
     public const string EventLag = "waverless.event.lag";
 

@@ -10,8 +10,8 @@ namespace Waverless.Views;
 internal static class MergedObject
 {
     /// <summary>
-    /// Name of the property under which a node's response nests its invocation counts. The merged
-    /// object has these counts as top-level properties instead.
+    /// Name of the property that holds the invocation counts in a node's response. In the merged
+    /// object, the counts are top-level properties.
     /// </summary>
     public const string Runs = "runs";
 

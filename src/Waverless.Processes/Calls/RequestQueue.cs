@@ -21,9 +21,9 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private bool _isClosed;
 
     /// <summary>
-    /// Maps a protocol status back to the <see cref="InvocationStatus"/> of the latest request that
-    /// was rejected with it. Returns null if no request was rejected with
-    /// <paramref name="status"/>.
+    /// Finds the latest request that was rejected with the protocol status <paramref name="status"/>.
+    /// Returns the original <see cref="InvocationStatus"/> of the rejection, or null if there is
+    /// none.
     /// </summary>
     public InvocationStatus? FindRejection(Status status)
     {

@@ -35,8 +35,10 @@ internal static class Schema
     /// page, and the index does not change.
     /// </para>
     /// <para>
-    /// A partition's epoch and checkpoint columns are part of a unique index. This makes an update of
-    /// these columns wait for FOR KEY SHARE locks on the row. Later statements see the update.
+    /// The unique index on (id, epoch, checkpoint) exists for fencing. Checkpoint writes lock the
+    /// partition's row with FOR KEY SHARE. Because of the index, this lock blocks updates of the
+    /// epoch and the checkpoint number. A new epoch or checkpoint therefore waits for running
+    /// checkpoint writes.
     /// </para>
     /// </remarks>
     public static readonly string Create = $"""

@@ -25,8 +25,8 @@ internal sealed class FunctionTransaction(
     private const string FindId = "SELECT txid_current_if_assigned()";
 
     /// <summary>
-    /// Makes the database release the partition's lock if this node crashes or loses its connection
-    /// before sending the commit.
+    /// Makes the database abort the transaction after 5 idle seconds. The abort releases the
+    /// partition's lock if this node crashes or disconnects before the commit.
     /// </summary>
     private const string LimitLock = "SET LOCAL idle_in_transaction_session_timeout = '5s'";
 

@@ -76,8 +76,8 @@ internal sealed class ChangeFeed(EngineContext context, Partition partition)
         var last = partition.Progress.Last;
         using var log = KeyspaceScan.OpenChangeLog(context.Keyspace, partition.Keys, after);
 
-        // Open the change log's snapshot before this check. Trimming raises Progress.Floor before it
-        // deletes records, so a passed check guarantees that the snapshot has all requested records.
+        // This check must come after the snapshot is opened. Trimming first raises Progress.Floor and
+        // then deletes records. So if the check passes, the snapshot has all requested records.
         if (after < partition.Progress.Floor)
         {
             throw new StorageException(

@@ -37,8 +37,9 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
 
     /// <summary>Highest partition number that may have been reused.</summary>
     /// <remarks>
-    /// Reads can skip the check for range deletions only in partitions with higher numbers (see
-    /// <see cref="RangeDeletions.CanSkip"/>). By default, no read skips the check.
+    /// Deleting a partition leaves a range deletion, which can cover keys of a new partition with the
+    /// same number. Reads in partitions up to this maximum must therefore check for range deletions
+    /// (see <see cref="RangeDeletions.CanSkip"/>). By default, all reads check.
     /// </remarks>
     public uint ReusedNumbersMax { get; set; } = uint.MaxValue;
 
@@ -275,8 +276,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
                 return NativeFailure.Take(error);
             }
 
-            // The sum is a lower bound for the log's last sequence number, because concurrent writes
-            // may have advanced the log further.
+            // Concurrent writes may have advanced the log further, so this sequence number is only a
+            // lower bound.
             Mark?.Advance(before + RecordBatch.CountOf(batch), sync);
             return null;
         }
@@ -444,8 +445,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     /// Syncs the write-ahead log and records its last sequence number in <see cref="Mark"/>.
     /// </summary>
     /// <remarks>
-    /// If the log ends before that sequence number at the next start, the log counts as damaged, even
-    /// after an operating system crash.
+    /// A synced log survives even an operating system crash. If the next start finds a shorter log,
+    /// the log must therefore be damaged.
     /// </remarks>
     private void CompleteMark()
     {

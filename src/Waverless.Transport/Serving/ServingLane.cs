@@ -13,8 +13,8 @@ internal sealed class ServingLane : IFrameSink
     private const int PooledMax = 256;
 
     /// <summary>
-    /// A reply is written immediately if fewer than this many other requests are running. Otherwise,
-    /// the reply may be batched with later replies.
+    /// Threshold for batching. Replies may be batched while at least this many other requests are
+    /// running. Below the threshold, each reply is written immediately.
     /// </summary>
     private const int UnbatchedMax = 1;
 

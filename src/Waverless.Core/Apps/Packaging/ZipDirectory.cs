@@ -45,8 +45,8 @@ internal readonly record struct ZipDirectory(int Offset, int End, int Count)
     }
 
     /// <summary>
-    /// Returns the position of the end record, or -1 if there is none. Only a comment may follow
-    /// the record, and its length must match the length in the record.
+    /// Returns the position of the end record, or -1 if there is none. The record states the length
+    /// of the archive's comment, and exactly that many bytes must follow the record.
     /// </summary>
     private static int FindEnd(ReadOnlySpan<byte> zip)
     {

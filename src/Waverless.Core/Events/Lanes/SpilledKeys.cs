@@ -56,8 +56,8 @@ internal sealed class SpilledKeys
 
     /// <summary>
     /// Ends the read that <see cref="BeginRead"/> started. <paramref name="rest"/> is the position of
-    /// the key's first event that is still on disk, or null if the read has loaded all events in its
-    /// range.
+    /// the first event that the read left on disk. Null means that the read loaded all requested
+    /// events.
     /// </summary>
     public void EndRead(EventPosition? rest)
     {

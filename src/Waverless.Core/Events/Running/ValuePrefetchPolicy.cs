@@ -18,8 +18,8 @@ internal sealed class ValuePrefetchPolicy
     public const int UnreadMax = 8;
 
     /// <summary>
-    /// After a function has stopped reading prefetched values, one in this many events still includes
-    /// its key's value. This lets the policy detect when the function reads the values again.
+    /// Number of events between probes. When a function keeps ignoring prefetched values, the policy
+    /// sends only an occasional value as a probe. If the function reads a probe, prefetching resumes.
     /// </summary>
     public const int ProbeEvery = 64;
 

@@ -39,9 +39,9 @@ internal sealed record Message(
     public bool IsFromWorkflow { get; init; }
 
     /// <summary>
-    /// Whether the message is a child workflow's reply to its parent. Other messages increase the
-    /// cascade depth, but a reply decreases it. The depth limit therefore does not restrict the
-    /// number of child workflows.
+    /// Whether the message is a child workflow's reply to its parent. Starting a child increases the
+    /// cascade depth, and the reply decreases the depth again. A parent can therefore run many
+    /// children in sequence without reaching the depth limit.
     /// </summary>
     public bool IsReply { get; init; }
 
@@ -51,8 +51,8 @@ internal sealed record Message(
     public JobTag? Job { get; init; }
 
     /// <summary>
-    /// Partition in which the function runs. Null if the options determine it. Set for jobs, because
-    /// their ids contain the partition.
+    /// Partition in which the function runs. If null, the message options determine the partition.
+    /// Jobs set this property, because a job's id contains its partition.
     /// </summary>
     public PartitionId? Home { get; init; }
 

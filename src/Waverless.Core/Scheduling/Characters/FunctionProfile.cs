@@ -68,8 +68,9 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
         GetOrAddEdge(target, targetApp)?.Delay.Record(afterMicros);
 
     /// <summary>
-    /// Gets or creates the statistics for runs of <paramref name="target"/> that this function
-    /// triggers. Returns null if <see cref="EdgesMax"/> other targets are already tracked.
+    /// Gets or creates the statistics for the edge from this function to <paramref name="target"/>.
+    /// An edge means that one function triggers another. Returns null if the function already has
+    /// <see cref="EdgesMax"/> other edges.
     /// </summary>
     public Edge? GetOrAddEdge(ulong target, ulong targetApp)
     {

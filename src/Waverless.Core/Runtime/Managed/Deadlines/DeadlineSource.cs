@@ -118,8 +118,8 @@ internal sealed class DeadlineSource : IDisposable
                 return;
             }
 
-            // Repeat if another invocation has started in the meantime, because the timer may now be
-            // set to the previous invocation's deadline.
+            // If another invocation has started in the meantime, this loop may have set the timer to
+            // an outdated deadline. Repeat with the new deadline.
         } while (Volatile.Read(ref _state) != armed);
     }
 
