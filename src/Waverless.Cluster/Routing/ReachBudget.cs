@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Limits the total time that a call spends on attempts to reach a node. The time limit restarts
-/// after a failed attempt in which the call was sent to a node.
+/// Limits how long a call keeps trying to reach a node. An attempt that reaches a node but then fails
+/// restarts the time limit.
 /// </summary>
 internal sealed class ReachBudget(TimeProvider time)
 {

@@ -120,8 +120,8 @@ public sealed class InvocationRequest
     internal IHttpExchange? Exchange { get; init; }
 
     /// <summary>
-    /// HTTP client of a short function. The client is monitored for disconnection only if the call
-    /// takes longer than usual. Null if there is no HTTP client or the client is monitored from the
+    /// Detects that the HTTP caller of a short function has disconnected. Monitoring starts only if
+    /// the call takes longer than usual. Null if the call has no HTTP caller or is monitored from the
     /// start.
     /// </summary>
     internal IQuickCaller? QuickCaller { get; init; }

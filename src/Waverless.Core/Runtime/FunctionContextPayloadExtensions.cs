@@ -42,10 +42,13 @@ public static class FunctionContextPayloadExtensions
     }
 
     /// <summary>
-    /// Returns the payload as the argument of a <c>string</c> parameter. If an HTTP request has a
-    /// query string, the result is the query parameter with the given name, or the whole query
-    /// string if there is no such parameter. If the body is a JSON string, the result is that
-    /// string. Otherwise, the result is the body as text.
+    /// Returns the payload as the argument of a <c>string</c> parameter. The first rule that applies
+    /// determines the result:
+    /// <list type="number">
+    /// <item>An HTTP request has a query parameter with the given name: its value.</item>
+    /// <item>The payload is a JSON string: the string's value.</item>
+    /// <item>Otherwise: the whole payload (body or query string) as text.</item>
+    /// </list>
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="name">Name of the parameter.</param>

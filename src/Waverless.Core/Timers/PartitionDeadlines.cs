@@ -30,8 +30,8 @@ internal sealed class PartitionDeadlines : IDisposable
     // The deadline for which the timer is set.
     private long _armedMs = long.MaxValue;
 
-    // The next sweep reads deadlines from _fromMs onward, or from _committedMs if that is earlier.
-    // _committedMs is the earliest deadline that was committed since the last sweep began.
+    // The next sweep starts reading at the earlier of these two times. _committedMs is the earliest
+    // deadline committed since the last sweep began.
     private long _fromMs;
     private long _committedMs = long.MaxValue;
 

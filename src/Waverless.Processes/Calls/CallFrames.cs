@@ -68,8 +68,8 @@ internal static class CallFrames
     }
 
     /// <summary>
-    /// Replaces the payload and the HTTP request in a call frame with those of another event in the
-    /// same batch. The frame initially contains the values of the batch's first event.
+    /// Sets the payload and the HTTP request of a call frame from an event in a batch. These values
+    /// replace the initial ones, which come from the batch's first event.
     /// </summary>
     public static void Replace(Call frame, FunctionEvent item)
     {

@@ -128,9 +128,9 @@ internal sealed class CallRun(
 
     /// <summary>Converts the result from a process to an invocation result.</summary>
     /// <remarks>
-    /// Some statuses, such as overload, cause a retry that does not count as an attempt. To prevent
-    /// misuse, a function may return such a status only if it received the status from the node
-    /// during this call. Otherwise, the invocation fails.
+    /// Some statuses, such as overload, cause a retry that does not count as an attempt. A function
+    /// could use them to be retried forever. It may therefore return only those that it received from
+    /// the node during this call. Otherwise, the invocation fails.
     /// </remarks>
     private InvocationResult ConvertResult(Result result, ProcessCall running)
     {

@@ -18,8 +18,8 @@ internal sealed class StartFolder(string path)
     public string Classes => System.IO.Path.Combine(path, "classes");
 
     /// <summary>
-    /// Folder for the compile cache of Node.js. Python bytecode is also moved here when the node
-    /// stops, and moved back when the app is loaded again.
+    /// Folder for the compile cache of Node.js. It also stores a Python app's bytecode from the time
+    /// the node stops until the app is loaded again.
     /// </summary>
     public string Compiled => System.IO.Path.Combine(path, "compiled");
 
@@ -32,8 +32,8 @@ internal sealed class StartFolder(string path)
     public string GetPath(string name) => System.IO.Path.Combine(path, name);
 
     /// <summary>
-    /// Restores the modification time that the app's files had when the first process read them. The
-    /// JVM and Python reuse cached classes and bytecode only if this time is unchanged.
+    /// Resets the app's files to the modification time that they had on first use. The JVM and Python
+    /// reuse cached classes and bytecode only if that time is unchanged.
     /// </summary>
     /// <param name="version">Folder with the files of the app version.</param>
     /// <param name="artifact">Path of the app's artifact in this folder.</param>
@@ -61,8 +61,8 @@ internal sealed class StartFolder(string path)
     public DateTime GetTimestamp() => File.GetLastWriteTimeUtc(TimestampFile);
 
     /// <summary>
-    /// Deletes the checkpoint and the restore file. The restore file contains the address that a
-    /// restored process connects to, and later processes must not use an outdated address.
+    /// Deletes the checkpoint and the restore file. The restore file tells a restored process which
+    /// address to connect to. A later process must not read an outdated address from it.
     /// </summary>
     public void RemoveImage()
     {

@@ -72,8 +72,8 @@ internal static class ClusterTables
         return (cluster.Name, cluster.Authority);
     }
 
-    // Call this method before creating the tables. The CREATE statements wait for all running
-    // commits, even if the tables already exist.
+    // Lets the caller skip the CREATE statements if the tables exist. Those statements wait for all
+    // running commits, even if there is nothing to create.
     private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         await using var find = PostgresLog.Command(connection, Schema.Exists);

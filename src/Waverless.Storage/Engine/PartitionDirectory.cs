@@ -64,8 +64,8 @@ internal sealed class PartitionDirectory(EngineContext context)
                 Encoding.UTF8.GetString(key[HeadBytes..]),
                 key[PartitionKeys.PrefixBytes + 1]
             );
-            // An imported partition keeps the incarnation number from its previous node. That number
-            // is stored as an offset from this store's incarnation number.
+            // An imported partition keeps the incarnation number that it had on its previous node.
+            // The offset is that number minus this store's incarnation number.
             var offset =
                 cursor.Value.Length < 2 * sizeof(uint)
                     ? 0

@@ -89,9 +89,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Adds a commit group and writes its records to the local copy of the partition. Returns a
-    /// failure if the write failed and the commits had no effect. The caller must then complete the
-    /// commits with that failure.
+    /// Adds a commit group and writes its records to the local copy of the partition. If the result
+    /// is a failure, the commits had no effect, and the caller must complete them with that failure.
     /// </summary>
     public WriteOutcome Write(LoggedGroup group, RecordBatch batch)
     {
@@ -226,9 +225,9 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Reports the events of a commit group before the log confirms the group. The report is deferred
-    /// until the confirmation if the group forbids early reporting, or if an earlier group has not
-    /// been reported yet.
+    /// Reports a commit group's events to the commit listener early, before the log confirms the
+    /// group. Does not report them yet if the group forbids early reporting or an earlier group is
+    /// still unreported.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {
@@ -242,8 +241,8 @@ internal sealed class LogQueue(
             }
         }
 
-        // No other thread can be calling the commit listener for this partition now, because the
-        // events of all earlier commit groups have been reported.
+        // This call needs no lock. All earlier commit groups have been reported, so no other thread
+        // is calling the commit listener for this partition.
         announce(group);
         group.IsAnnounced = true;
         group.ReportResultsEarly();

@@ -18,8 +18,8 @@ internal sealed class PackageLayout
     /// <summary>Determines the layout of a zip.</summary>
     /// <param name="paths">Paths of all entries.</param>
     /// <param name="isRestored">
-    /// Whether the package was already accepted earlier. If such a package has its manifest at the
-    /// root, all entries are kept, so that the package's hash does not change.
+    /// True if the package was accepted before. Its hash must not change, so all entries are kept if
+    /// the manifest is at the root.
     /// </param>
     public static PackageLayout Of(IReadOnlyCollection<string> paths, bool isRestored)
     {

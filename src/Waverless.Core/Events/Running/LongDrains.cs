@@ -5,8 +5,8 @@ namespace Waverless.Events;
 /// always have free threads. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A drain is a loop that runs the queued events of one function. When <paramref name="max"/>
-/// long-running drains are active, further ones wait.
+/// A drain is a loop that runs the queued events of one function. At most <paramref name="max"/>
+/// long-running drains run at a time. The others wait.
 /// </remarks>
 internal sealed class LongDrains(int max)
 {
@@ -32,8 +32,8 @@ internal sealed class LongDrains(int max)
     }
 
     /// <summary>
-    /// Returns whether an event queue (lane) may use a thread now. If not, the lane is added to the
-    /// lanes that wait for a free thread.
+    /// Tries to reserve a thread for a lane (an event queue). If no thread is free, adds the lane to
+    /// the waiting list and returns false.
     /// </summary>
     public bool TryEnter(FunctionLane lane)
     {

@@ -12,10 +12,12 @@ internal readonly record struct ForwardedCall(
 )
 {
     /// <summary>
-    /// Returns the result to report after a retry, normally <paramref name="later"/>. Returns
-    /// <see cref="InDoubtResult"/> instead if it is set and the retry was rejected, because a rejection
-    /// would wrongly imply that the call had no effect.
+    /// Returns the result to report after a retry, normally <paramref name="later"/>.
     /// </summary>
+    /// <remarks>
+    /// A rejection tells the caller that the call had no effect. An earlier attempt that is in doubt
+    /// may have had an effect, so <see cref="InDoubtResult"/> takes precedence over a rejection.
+    /// </remarks>
     public InvocationResult Resolve(InvocationResult later) =>
         InDoubtResult is { } doubt && IsRejection(later.Status) ? doubt : later;
 

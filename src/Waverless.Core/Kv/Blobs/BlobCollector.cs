@@ -30,8 +30,8 @@ internal sealed class BlobCollector : IDisposable
     // during a check causes another check.
     private readonly ConcurrentDictionary<PartitionId, int> _states = new();
 
-    // Partitions that this node has just opened or taken over. Their blobs have no leases yet,
-    // although other nodes may still be writing them.
+    // Partitions that this node has just opened or taken over. Other nodes may still be writing blobs
+    // to these partitions, but those blobs have no leases yet.
     private readonly ConcurrentDictionary<PartitionId, bool> _arrived = new();
 
     /// <param name="engine">The store.</param>
@@ -114,8 +114,8 @@ internal sealed class BlobCollector : IDisposable
     }
 
     /// <summary>
-    /// Marks a blob for deletion unless its key refers to it. Used for blobs that this node has
-    /// written for keys of other nodes.
+    /// Releases a blob that this node wrote to another node's partition. The blob is marked for
+    /// deletion unless its key refers to it.
     /// </summary>
     private void Abandon(PartitionId partition, KvKey key, KvKey blob) =>
         _tasks.Start(async () =>
@@ -202,8 +202,8 @@ internal sealed class BlobCollector : IDisposable
     /// <param name="id">Id of the blob.</param>
     /// <param name="key">Key that the blob was written for.</param>
     /// <param name="mayBeWritten">
-    /// Whether another node may still be writing the blob. If so, the blob gets a lease and is
-    /// kept.
+    /// True if another node may still be writing the blob. The blob then gets a lease instead of
+    /// being marked.
     /// </param>
     private async Task MarkIfOrphanAsync(
         PartitionId partition,

@@ -83,7 +83,8 @@ internal sealed class BlobStore(
     /// <param name="partition">Partition of the key.</param>
     /// <param name="key">The key.</param>
     /// <param name="read">
-    /// Result of the read. Its revision number is 0 if the transaction itself wrote the value.
+    /// Result of the earlier read. The revision number is 0 if the transaction wrote the value
+    /// itself.
     /// </param>
     /// <param name="value">The value.</param>
     /// <param name="ct">Cancels the operation.</param>
