@@ -49,12 +49,12 @@ internal static class OwnRoutes
         ];
 
     /// <summary>
-    /// Returns the routes that match a request's path but not its HTTP method. Returns an empty list
-    /// if any route matches both.
+    /// Returns the routes for a 405 (Method Not Allowed) response. These routes match the path of the
+    /// request but not its HTTP method.
     /// </summary>
     /// <remarks>
-    /// Used for requests that reached no function. If a route matches both, the request failed a
-    /// route constraint.
+    /// The list is empty if any route matches both the path and the method. Such a request was
+    /// rejected by a route constraint, so 405 would be the wrong status.
     /// </remarks>
     public static IReadOnlyCollection<OwnRoute> FindOthers(
         IEnumerable<OwnRoute> own,

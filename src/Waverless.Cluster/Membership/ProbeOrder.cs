@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Membership;
 
 /// <summary>
-/// Selects the next node to probe. Suspected nodes that this node must verify come first. After that,
-/// probes alternate between this node's successors on the hash ring and all other nodes in random
+/// Selects the next node to probe. Suspected nodes that need verification come first. Regular probes
+/// alternate between two groups: this node's successors on the hash ring, and all members in random
 /// order.
 /// </summary>
 internal sealed class ProbeOrder(MemberTable table, Random random)

@@ -37,10 +37,11 @@ public interface IInvocationHost
     /// </exception>
     ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct);
 
-    /// <summary>
-    /// Reads several keys. All keys of a partition come from the same snapshot, except in the default
-    /// implementation, which calls <see cref="GetAsync"/> for one key after the other.
-    /// </summary>
+    /// <summary>Reads several keys. All keys of a partition come from the same snapshot.</summary>
+    /// <remarks>
+    /// The default implementation does not use a snapshot. It calls <see cref="GetAsync"/> for each
+    /// key in turn.
+    /// </remarks>
     /// <param name="keys">Keys that the function can read with <see cref="GetAsync"/>.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>The entries in the order of the keys. Null for keys that do not exist.</returns>
@@ -75,11 +76,13 @@ public interface IInvocationHost
         throw new NotSupportedException("This host does not support blobs.");
 
     /// <summary>
-    /// Opens a writer for a blob. The data is stored immediately but is not visible. A batch with
-    /// <see cref="KvBatch.SetBlob(KvBlob)"/> makes the blob the value of the key. For functions
-    /// with <c>commit: atomic</c>, this happens when the function ends. Blobs that no key refers to
-    /// after the invocation are deleted.
+    /// Opens a writer for a blob. The data is stored immediately, but readers cannot see it yet.
     /// </summary>
+    /// <remarks>
+    /// To make the blob the value of the key, commit a batch with
+    /// <see cref="KvBatch.SetBlob(KvBlob)"/>. With <c>commit: atomic</c>, the blob becomes visible
+    /// when the function ends. After the invocation, the blob is deleted if no key refers to it.
+    /// </remarks>
     /// <param name="key">A key that matches a pattern with <c>set</c> in the manifest.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="InvocationRefusedException">
@@ -90,10 +93,13 @@ public interface IInvocationHost
 
     /// <summary>
     /// Writes a batch. With <c>commit: immediate</c>, the batch is committed immediately. With
-    /// <c>commit: atomic</c>, the writes are buffered until the function ends. The conditions of
-    /// the batch are checked against the data that the function sees, and again in the final
-    /// commit. The result then has the revision number 0, because the revision is not yet known.
+    /// <c>commit: atomic</c>, the writes are buffered until the function ends.
     /// </summary>
+    /// <remarks>
+    /// The conditions of a buffered batch are checked twice: now, against the data that the function
+    /// sees, and again in the final commit. The result for a buffered batch has the revision number
+    /// 0, because the revision is not yet known.
+    /// </remarks>
     /// <param name="batch">
     /// Batch to write. The caller can clear and reuse it after this method has completed.
     /// </param>

@@ -65,8 +65,8 @@ internal sealed record IncomingRequest(
             : [];
 
     /// <summary>
-    /// Returns the query string of an HTTP request whose method has no body. The payload of such a
-    /// request is its query string. Empty for other methods.
+    /// Reads the query string from the payload. For HTTP methods without a body, such as GET, the
+    /// payload holds the query string. Returns an empty string for other methods.
     /// </summary>
     private static string QueryOf(InvocationRequest request) =>
         WebPayload.HasNoBody(request) ? Encoding.UTF8.GetString(request.Payload.Bytes) : "";

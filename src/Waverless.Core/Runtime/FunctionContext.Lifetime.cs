@@ -135,8 +135,8 @@ public sealed partial class FunctionContext
             ValueTask<InvocationResult> calling;
             try
             {
-                // CallAsync assigns the call's sequence number synchronously, so calls are recorded
-                // in the order in which the function made them.
+                // Start the call before leaving the gate. CallAsync numbers the call synchronously,
+                // so calls are recorded in the order in which the function made them.
                 calling = _host.CallAsync(
                     function,
                     payload,

@@ -170,12 +170,12 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     }
 
     /// <summary>
-    /// Reacquires a lock that the function has unlocked but that stays held until the commit. Returns
-    /// null if there is no such lock.
+    /// Returns a lock whose release is still pending, so that the function can use it again. Null if
+    /// there is no such lock.
     /// </summary>
     /// <remarks>
-    /// A read lock cannot be upgraded. If write access is requested, this method releases the read
-    /// lock and returns null.
+    /// When an atomic function unlocks a key, the release is deferred until the commit. A read lock
+    /// cannot become a write lock: in that case, this method releases the read lock and returns null.
     /// </remarks>
     private LockHolder? Reacquire(LockName name, LockMode mode)
     {

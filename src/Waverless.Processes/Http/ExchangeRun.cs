@@ -4,8 +4,8 @@ using Waverless.Processes.Instances;
 namespace Waverless.Processes.Http;
 
 /// <summary>
-/// One HTTP request that is forwarded to the HTTP server of a process. The function can send
-/// requests to the node while it handles the HTTP request.
+/// Forwards one HTTP request to the HTTP server of a process. While the function handles the request,
+/// it can call back into the node.
 /// </summary>
 internal sealed class ExchangeRun : IDisposable
 {

@@ -41,8 +41,8 @@ internal sealed class DeadlineCheck(
     }
 
     /// <summary>
-    /// Checks the format of an entry in the deadline index. An entry whose value has been replaced is
-    /// not a defect, because the entry is deleted when its deadline passes.
+    /// Checks the format of an entry in the deadline index. Overwriting a key can leave a stale entry
+    /// in the index. A stale entry is not a defect: it is deleted when its deadline passes.
     /// </summary>
     public void CheckEntry(ReadOnlySpan<byte> entry, ReadOnlySpan<byte> value)
     {

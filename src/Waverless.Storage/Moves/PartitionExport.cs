@@ -94,8 +94,8 @@ internal sealed class PartitionExport : IPartitionExport
     }
 
     /// <summary>
-    /// Marks the keys that now exist in a previously deleted range as changed. These keys were
-    /// written after the deletion, so they must be copied again.
+    /// Marks every key that exists in a deleted range as changed. Such a key was written after the
+    /// range was deleted, so it must be copied again.
     /// </summary>
     private void Touch(byte[] from, byte[] to)
     {

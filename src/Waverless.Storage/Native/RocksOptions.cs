@@ -19,9 +19,9 @@ internal static class RocksOptions
     private const int InfoLogBytesMax = 1 << 20;
 
     /// <summary>
-    /// Recovery mode that replays the write-ahead log up to the first damaged record. This tolerates
-    /// an incomplete last record after a crash. Opening fails if a change is missing but later
-    /// changes are stored.
+    /// Recovery mode that replays the write-ahead log up to the first damaged record. It tolerates an
+    /// incomplete last record after a crash. It does not tolerate a gap: the database fails to open
+    /// if a change is lost but later changes are already stored.
     /// </summary>
     private const int PointInTime = 2;
 

@@ -6,10 +6,10 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Serializes a module's imports and exports, so that they can be cached with the compiled code.
-/// Without the cache, reading them takes a native call for each name and type. Numbers are
-/// little-endian. Strings and lists are preceded by their length.
+/// Serializes a module's imports and exports, so that they can be cached with the compiled code. The
+/// cache saves one native call for each name and type.
 /// </summary>
+/// <remarks>Numbers are little-endian. Strings and lists are preceded by their length.</remarks>
 internal static class ModuleShapeCodec
 {
     private const byte NoSignature = 0;

@@ -192,8 +192,8 @@ internal sealed partial class EventSettlement(
                 continue;
             }
 
-            // This event has failed. Return the later events of its group to the queue first, because
-            // handling the failure can release the ordering key that those events must wait for.
+            // This event has failed, and the later events with the same ordering key must wait for
+            // it. Requeue them before handling the failure, because that step can release the key.
             lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
             var failure = InvocationResult.Fail(
                 InvocationStatus.Failed,

@@ -98,12 +98,12 @@ internal sealed class InvocationSpans(uint node) : IDisposable
     public void Dispose() => _source.Dispose();
 
     /// <summary>
-    /// Returns the parent context for a run's span. Uses the context of
-    /// <see cref="Activity.Current"/> if it matches <paramref name="trace"/>.
+    /// Returns the parent context for a run's span. If <paramref name="trace"/> refers to
+    /// <see cref="Activity.Current"/>, returns the context of that activity.
     /// </summary>
     /// <remarks>
-    /// With the current activity's context, samplers treat the parent as local. They skip the span if
-    /// the parent is not sampled.
+    /// The activity's own context is preferred because it tells samplers that the parent is local.
+    /// Samplers then skip the new span if they skipped its parent.
     /// </remarks>
     private static ActivityContext ParentOf(in TraceRef trace) =>
         Activity.Current is { IdFormat: ActivityIdFormat.W3C } around

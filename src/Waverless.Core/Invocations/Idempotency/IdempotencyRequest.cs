@@ -31,8 +31,8 @@ internal readonly record struct IdempotencyRequest(
         };
 
     /// <summary>
-    /// Returns the caller's principal, prefixed with the kind of trigger. The prefix keeps the
-    /// caller's idempotency keys separate from those of an app with the same name.
+    /// Returns the caller's principal, prefixed with the kind of trigger. Without the prefix, an HTTP
+    /// caller and an app with the same name would share their idempotency keys.
     /// </summary>
     public static string PrincipalOf(InvocationRequest request) =>
         request.Principal is { } principal

@@ -8,8 +8,8 @@ internal sealed partial class InvocationHost : IJobHost
     private JobProgress? _progress;
 
     /// <summary>
-    /// Identifies the job whose status must be committed together with the completion of the
-    /// invocation's event. Null if there is no such job.
+    /// The job that this invocation ends, or null if there is none. The job's status must be written
+    /// in the same commit that completes the event.
     /// </summary>
     private JobTag? EndedJob => Call.Window?.Succeeded(0) != false ? JobTag.Of(Call.Event) : null;
 

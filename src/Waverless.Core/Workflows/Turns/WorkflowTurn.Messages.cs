@@ -97,8 +97,8 @@ internal sealed partial class WorkflowTurn
             );
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
-                // Commit the pending messages now to stay within the number of messages per commit. Do
-                // not save the history yet, because this turn's inputs have not been added to it.
+                // The batch has reached the message limit for one commit, so commit it now. Do not
+                // save the history, because it does not contain this turn's inputs yet.
                 await _host.CheckpointAsync(_batch, transaction: null);
                 _batch.Clear();
             }

@@ -85,9 +85,9 @@ internal static class CallResponse
     private static string DescribeCaller(FunctionAddress? caller) =>
         caller is { } by ? $" to '{by}'" : "";
 
-    // Pass on temporary failures, such as overload and timeouts, so that the request can be
-    // retried. Report all others as Failed: a status such as "function not found" would appear to
-    // describe the calling function.
+    // Maps the status of a failed callee to the status of its caller. Temporary failures, such as
+    // overload and timeouts, keep their status so that the request can be retried. All others become
+    // Failed. Otherwise, "function not found" would suggest that the caller does not exist.
     private static InvocationStatus StatusOfCaller(InvocationStatus callee) =>
         callee
             is InvocationStatus.QueueFull

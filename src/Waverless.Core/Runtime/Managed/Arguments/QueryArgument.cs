@@ -21,8 +21,8 @@ internal static class QueryArgument
     /// <param name="part">Part of the request that contains the value.</param>
     /// <param name="name">Name of the value.</param>
     /// <param name="payload">
-    /// Fallback that reads the value from the payload. Null if another parameter receives the
-    /// payload, or if the function has several simple parameters.
+    /// Reads the value from the payload if the request has no value with this name. Null if another
+    /// parameter receives the payload, or if the function has several simple parameters.
     /// </param>
     public static ParameterBinder Bind(
         FunctionParameter parameter,
