@@ -56,8 +56,8 @@ public sealed class WaverlessHttpOptions
     public string? MetricsPolicy { get; set; }
 
     /// <summary>
-    /// Role of management requests that come from this machine without a key. Calls of functions at
-    /// their own routes are not management requests.
+    /// Role granted to management requests from this machine that have no API key. The role does
+    /// not apply to ordinary HTTP calls to functions.
     /// </summary>
     /// <value>Default: <see cref="ManagementRole.View"/>.</value>
     public ManagementRole LoopbackRole { get; set; } = ManagementRole.View;

@@ -24,8 +24,8 @@ internal sealed record ClusterParts : IClusterConnector
     public required ITransport Transport { get; init; }
 
     /// <summary>
-    /// The nodes listed in the cluster file, including this node. A node that joined a running
-    /// cluster uses the list from the join response instead. That list includes the node with the
+    /// The nodes of the cluster, including this node. The list comes from the cluster file, the
+    /// shared database or a join response. A join response includes the node that hosts the
     /// metadata store.
     /// </summary>
     public required ImmutableArray<ClusterNode> Nodes { get; init; }

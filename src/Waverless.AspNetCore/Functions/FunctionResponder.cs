@@ -6,8 +6,8 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Writes the responses to calls of functions. Responses of an app's own server are forwarded
-/// instead, and only <see cref="AddHeaders"/> applies to them.
+/// Writes the HTTP responses for function calls. If an app runs its own HTTP server, the node
+/// forwards that server's responses and uses only <see cref="AddHeaders"/> from this class.
 /// </summary>
 internal static class FunctionResponder
 {

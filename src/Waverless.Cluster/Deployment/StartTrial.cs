@@ -11,8 +11,9 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has reported the result of the trial start. Until then, the deployment
-    /// ignores this node's stored report, which may come from a deployment without a trial.
+    /// Whether this node has stored the result of the trial start. While false, the deployment
+    /// ignores any stored result for this node, because an earlier deployment may have written that
+    /// result without a trial start.
     /// </summary>
     public bool IsOver
     {

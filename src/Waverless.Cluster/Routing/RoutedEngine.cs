@@ -8,8 +8,8 @@ using Waverless.Maintenance;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// The store of a whole cluster. Partitions that this node owns are read and written in its local
-/// engine, all others on their owners.
+/// Storage engine for a whole cluster. Sends each read and write to the node that owns the
+/// partition. Uses the local engine if this node is the owner.
 /// </summary>
 internal sealed class RoutedEngine(
     IStorageEngine inner,

@@ -1,11 +1,11 @@
 namespace Waverless.Entities;
 
 /// <summary>
-/// Marks a partial class or record whose instances are stored under keys of their own. The source
-/// generator adds the members <c>KeyOf</c> and <c>By</c>.
+/// Marks a partial class or record as an entity. Each instance is stored under its own key. The
+/// source generator adds the members <c>KeyOf</c> and <c>By</c>.
 /// </summary>
 /// <param name="key">
-/// Pattern of the keys. It begins with text and contains the names of properties, for example
+/// Key pattern: a literal prefix, followed by property names in braces, for example
 /// <c>booking_{Id}</c>.
 /// </param>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]

@@ -73,8 +73,8 @@ public enum InvocationStatus
     TooLarge,
 
     /// <summary>
-    /// Every run before the deadline conflicted with another commit, which changed data that the
-    /// function had read. Nothing was written. Retry the call.
+    /// The function could not commit before its deadline. On every attempt, another commit changed
+    /// data that the function had read. Nothing was written. Retry the call.
     /// </summary>
     Conflict,
 

@@ -99,8 +99,8 @@ internal sealed class DeadlockDetector(
             }
         }
 
-        // After a successful wait, clear WaitReason on the invocation and its callers. After a failed
-        // wait, keep the property, because their timeout errors use it to report the cause.
+        // If the wait succeeded, clear WaitReason on the invocation and its callers. If the wait
+        // failed, keep WaitReason, so that timeout errors can report the cause.
         var waiter = isGranted ? wait.Waiter : null;
         for (; waiter is not null; waiter = waiter.Parent)
         {
@@ -182,8 +182,8 @@ internal sealed class DeadlockDetector(
     }
 
     /// <summary>
-    /// Finds a deadlock. Returns null if there is none. Removes invocations from
-    /// <paramref name="waits"/> until each remaining invocation is blocked by another in the list.
+    /// Finds a deadlock, or returns null if there is none. Modifies <paramref name="waits"/>:
+    /// repeatedly removes every invocation whose blocker is not in the list.
     /// </summary>
     private static (BlockedInvocation Wait, string Deadlock)? FindCycle(
         List<BlockedInvocation> waits

@@ -31,8 +31,8 @@ internal sealed record AdaptiveSettings
     public float DefaultColdStartMs { get; init; } = 50;
 
     /// <summary>
-    /// Share of a node's capacity, from 0 to 1, that is assumed to be used for calls. The share is
-    /// divided equally among the nodes that can send calls.
+    /// Assumed share of a node's capacity for calls, from 0 to 1. The scheduler divides this share
+    /// equally among the nodes that can send calls.
     /// </summary>
     public float Utilization { get; init; } = 0.8f;
 
@@ -52,8 +52,8 @@ internal sealed record AdaptiveSettings
     public float OwnWaitFactor { get; init; } = 8;
 
     /// <summary>
-    /// Share of a node's capacity, from 0 to 1, that the node is assumed to use for events that the
-    /// owners of other partitions send to it.
+    /// Assumed share of a node's capacity for spilled events, from 0 to 1. An event is spilled when
+    /// the owner of its partition sends the event to another node.
     /// </summary>
     public float SpillUtilization { get; init; } = 1;
 

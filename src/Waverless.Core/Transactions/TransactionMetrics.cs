@@ -28,8 +28,8 @@ internal sealed class TransactionMetrics
     }
 
     /// <summary>
-    /// Registers two gauges: the node's locks, and the partitions in which a function holds or awaits
-    /// the exclusive right to commit.
+    /// Registers two gauges. The first counts the node's locks. The second counts the partitions
+    /// where a function holds or awaits the exclusive right to commit.
     /// </summary>
     public void Observe(LockLeases locks, ExclusiveTurns turns)
     {

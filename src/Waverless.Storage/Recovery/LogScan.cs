@@ -6,8 +6,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Recovery;
 
 /// <summary>
-/// Reads the write-ahead log of a store and determines how far it can be replayed, and which
-/// commits are lost after the first gap.
+/// Scans the write-ahead log of a store. Reports how far recovery can replay the log. If the log
+/// has a gap, also reports the commits that are lost after the gap.
 /// </summary>
 internal sealed class LogScan
 {
@@ -110,8 +110,8 @@ internal sealed class LogScan
             return;
         }
 
-        // No changes are missing before this record, so earlier damage does not stop a replay. A
-        // failed write can leave this kind of damage.
+        // The sequence numbers have no gap, so any earlier damage lost no changes and can be
+        // ignored. A failed write can leave such harmless damage.
         DamagedFile = null;
         Last = Math.Max(Last, last);
     }

@@ -29,8 +29,8 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
 
     /// <summary>
     /// Wraps an endpoint in a handler that reads the app and the key from the request. The handler
-    /// accepts only deployed apps. Otherwise a request could read the cluster's secrets, which are
-    /// stored under other app names.
+    /// accepts only deployed apps. This check protects the cluster's secrets, which are stored
+    /// under the names of apps that are not deployed.
     /// </summary>
     public static RequestDelegate ForRead(
         NodeAccess node,
@@ -57,8 +57,8 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
         });
 
     /// <summary>
-    /// Wraps an endpoint that changes a key, like <see cref="ForRead"/>. The handler also rejects
-    /// the request if the key does not belong to the requested partition.
+    /// Wraps an endpoint that changes a key. Works like <see cref="ForRead"/>, but also rejects the
+    /// request if the key does not belong to the requested partition.
     /// </summary>
     public static RequestDelegate ForWrite(
         NodeAccess node,

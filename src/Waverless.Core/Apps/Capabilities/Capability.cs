@@ -27,8 +27,8 @@ internal sealed class Capability(KeyPatternGrant grant, ImmutableArray<AppShare>
     public bool IsOf(ReadOnlySpan<byte> other) => other.SequenceEqual(_app);
 
     /// <summary>
-    /// Returns the operations that this permission allows for a key. The key must belong to the app
-    /// that the key pattern refers to.
+    /// Returns the operations that this permission allows for a key. The caller must first check
+    /// that the key and the key pattern belong to the same app.
     /// </summary>
     public KeyOperations AllowedFor(ReadOnlySpan<byte> key)
     {

@@ -7,9 +7,8 @@ namespace Waverless.Entities.Storing;
 /// Stored record that lists the indexes of an entity type, including indexes that are being built.
 /// </summary>
 /// <remarks>
-/// An entity write commits only if this record is unchanged. The write also removes from the record
-/// any index that the writing program does not declare, because that program cannot keep that index
-/// up to date.
+/// An entity write commits only if this record is unchanged. A program can update only the indexes
+/// that it declares. Its writes therefore remove all other indexes from this record.
 /// </remarks>
 /// <param name="Revision">Revision of the record. Null if it does not exist.</param>
 /// <param name="Names">Names of the indexes. Those that are being built begin with <c>?</c>.</param>

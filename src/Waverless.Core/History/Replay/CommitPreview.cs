@@ -7,9 +7,9 @@ using Waverless.Runtime;
 namespace Waverless.History;
 
 /// <summary>
-/// Collects the changes of a dry run. The function reads real data, but this object records the final
-/// commit instead of applying it. Dry runs require a function that has no effects on the platform
-/// before its final commit.
+/// Collects the changes of a dry run. The function reads real data, but its final commit is
+/// recorded here and not applied. The function must not change anything on the platform before that
+/// commit.
 /// </summary>
 /// <param name="app">Name of the function's app.</param>
 internal sealed class CommitPreview(string app)

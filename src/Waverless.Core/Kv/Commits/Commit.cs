@@ -31,8 +31,9 @@ public sealed partial class Commit
     /// </summary>
     internal const byte SystemBit = 0x80;
 
-    // Maximum size of a buffer that is kept for reuse. It fits a commit with the largest allowed
-    // value, because allocating such buffers repeatedly would cause full garbage collections.
+    // Maximum size of a buffer that is kept for reuse. A commit with the largest allowed value fits
+    // within this size. Allocating a new buffer for each such commit would cause full garbage
+    // collections.
     private const int KeptBytesMax = (1024 + 256) * 1024;
 
     private byte[] _buffer = new byte[256];

@@ -178,8 +178,9 @@ internal sealed partial class WorkflowTurn
     /// that step.
     /// </summary>
     /// <returns>
-    /// The inputs to deliver to the workflow: first the removed events and the removed outcomes of
-    /// steps that are kept, then <paramref name="waiting"/>.
+    /// The inputs to deliver to the workflow. Removed history items come first if they are still
+    /// needed: events, and the outcomes of the remaining steps. The items of
+    /// <paramref name="waiting"/> follow.
     /// </returns>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
