@@ -11,9 +11,9 @@ namespace Waverless.Cluster;
 
 /// <summary>Pauses and resumes the triggers of a whole cluster. Thread-safe.</summary>
 /// <remarks>
-/// The latest command is stored in the metadata store. Each node applies that command once, even if
-/// the node was down or joins later. A command for a single node stays in effect until the next
-/// cluster-wide command.
+/// The metadata store holds the latest cluster-wide command. Each node applies that command once,
+/// even if the node was down or joins later. A command for a single node stays in effect until the
+/// next cluster-wide command.
 /// </remarks>
 /// <param name="metadata">The cluster's metadata store.</param>
 /// <param name="own">The trigger switch of this node.</param>
@@ -21,7 +21,7 @@ namespace Waverless.Cluster;
 /// Delays commands until the node is ready. Initializes the node if the host has not started it yet.
 /// </param>
 /// <param name="self">The id of this node.</param>
-/// <param name="life">Signals that the metadata must be read again from the start.</param>
+/// <param name="life">Tells the switch to restart its watch of the metadata.</param>
 /// <param name="time">The clock of the node.</param>
 internal sealed class ClusterTriggerSwitch(
     IKvStore metadata,

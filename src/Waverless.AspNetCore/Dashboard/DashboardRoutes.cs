@@ -34,8 +34,8 @@ internal static class DashboardRoutes
             return ServeAsync(context, DashboardAssets.Find(DashboardAssets.Page)!);
         }
 
-        // The page refers to its files and to the API by relative URLs. The redirect is relative
-        // too, because a proxy may have removed a path prefix that the browser needs.
+        // The page uses relative URLs, so its own URL must end with a slash. Use a relative redirect,
+        // because a proxy may have removed a path prefix that the browser needs.
         context.Response.Redirect(Path[1..] + "/");
         return Task.CompletedTask;
     }

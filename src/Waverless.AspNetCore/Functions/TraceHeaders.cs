@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Reads and writes W3C trace headers. Within the node, the server's activity carries the trace. If
-/// no listener is registered, there is no activity, and the caller's header is used directly.
+/// Reads and writes W3C trace headers. Normally, the web server's activity continues the caller's
+/// trace. The server creates that activity only if a listener is registered. Without an activity,
+/// this class reads the trace from the request's headers.
 /// </summary>
 internal static class TraceHeaders
 {

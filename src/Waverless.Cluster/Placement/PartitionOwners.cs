@@ -66,9 +66,9 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
         IsLocal(partition) && (_closedCount == 0 || !IsClosed(partition));
 
     /// <summary>
-    /// A counter that changes before another node can take over one of this node's partitions.
-    /// Callers compare the counter before and after a read, which is cheaper than a second call to
-    /// <see cref="IsServed"/>.
+    /// A counter that changes before this node gives up a partition. If the counter is the same
+    /// before and after a read, the node served the partition during the whole read. Comparing the
+    /// counter is cheaper than a second call to <see cref="IsServed"/>.
     /// </summary>
     public int Changes => _changes;
 

@@ -171,8 +171,8 @@ public sealed record EventRecord
         && (encoded[FlagsOffset] & (byte)EventFlags.WantsOldValue) != 0;
 
     /// <summary>
-    /// Returns an encoded record with the key's previous value as its payload. <paramref name="value"/>
-    /// is null if the key had no value or the value was too long.
+    /// Copies an encoded event and sets its payload to <paramref name="value"/>, the key's previous
+    /// value. Pass null if the key had no value or the value was too long.
     /// </summary>
     internal static byte[] WithOldValue(ReadOnlySpan<byte> encoded, byte[]? value)
     {

@@ -12,9 +12,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 {
     private readonly List<(string Key, Job Job)> _found = [];
 
-    // Lowest job key that this page may contain. Null if there is no lower bound. Scans run from
-    // high keys to low keys. A partition scan that stops early raises the bound to the last key it
-    // read, so that the pages stay sorted.
+    // Lowest job key that this page may contain. Null if there is no lower bound. Each partition is
+    // scanned from high keys to low keys. If a scan stops early, the page must not go below the last
+    // key that was read. Otherwise, the next page would skip that partition's unread jobs.
     private string? _floor;
 
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)

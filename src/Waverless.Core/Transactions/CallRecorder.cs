@@ -7,8 +7,8 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Makes the calls of an atomic function to other functions. If the function runs again, calls with
-/// a recorded result are not repeated.
+/// Calls other functions on behalf of an atomic function and records the results. If the atomic
+/// function runs again, it gets the recorded results instead of repeating the calls.
 /// </summary>
 internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, CallLog log)
 {

@@ -11,13 +11,12 @@ namespace Waverless.Processes.Calls;
 internal static class WindowRun
 {
     /// <summary>Calls the function once for each event in <paramref name="window"/>.</summary>
-    /// <param name="window">Events to process.</param>
+    /// <param name="window">The batch of events. Also records which events have failed.</param>
     /// <param name="run">Calls the function for one event.</param>
     /// <param name="connection">Connection to the process.</param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
     /// <returns>
-    /// A failed result if the whole batch of events was aborted; otherwise, a completed result.
-    /// Failures of individual events are recorded in <paramref name="window"/>.
+    /// A failure if the whole batch was aborted. Otherwise success, even if some events have failed.
     /// </returns>
     public static async ValueTask<InvocationResult> RunAsync(
         EventWindow window,

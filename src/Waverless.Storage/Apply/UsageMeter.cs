@@ -4,10 +4,13 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Tracks the exact storage that a partition's keys and blobs use, and rejects commits that would
-/// exceed the quota. Tracking starts with the first commit that has a quota. It requires reading the
-/// header of each value that a commit replaces or deletes. Not thread-safe.
+/// Tracks the exact storage usage of a partition's keys and blobs. Rejects commits that would exceed
+/// the quota. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// Tracking costs one header read for each replaced or deleted value. It starts with the first commit
+/// that has a quota.
+/// </remarks>
 internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValues old)
 {
     private const int StackKeyBytesMax = 1200;
@@ -64,9 +67,9 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     }
 
     /// <summary>
-    /// Returns a rejection if the commit raises the number or size of the keys above the quota,
-    /// otherwise null. Commits that do not raise them are accepted even if the quota is already
-    /// exceeded.
+    /// Checks the key count and the total size against the quota. Returns a rejection, or null if the
+    /// commit is allowed. Only growth is rejected, so an app that exceeds its quota can still delete
+    /// data.
     /// </summary>
     private ApplyDecision? CheckQuota(Usage usage, Usage allowed)
     {

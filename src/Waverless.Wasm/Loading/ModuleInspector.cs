@@ -86,8 +86,9 @@ internal sealed class ModuleInspector
     /// </summary>
     /// <remarks>
     /// WASI reactors use <c>_initialize</c>. TinyGo, AssemblyScript (<c>--exportStart</c>) and C
-    /// programs with additional exports use <c>_start</c>. If <c>main</c> is a function of the app,
-    /// <c>_start</c> is skipped so that <c>main</c> does not run twice.
+    /// programs with additional exports use <c>_start</c>. However, <c>_start</c> may call
+    /// <c>main</c>. If <c>main</c> is a function of the app, the node skips <c>_start</c>, so that
+    /// <c>main</c> does not run twice.
     /// </remarks>
     private string? FindInitializer()
     {
@@ -139,8 +140,8 @@ internal sealed class ModuleInspector
 
     /// <summary>
     /// Determines the module's calling convention. A module is a WASI command if it exports
-    /// <c>_start</c> and none of the manifest's functions. An exported <c>main</c> is ignored if it
-    /// is only the program's entry point.
+    /// <c>_start</c> but none of the manifest's functions. A program's entry point <c>main</c> does
+    /// not count as such a function, even if the manifest has a function of that name.
     /// </summary>
     private GuestAbi FindAbi() =>
         _shape.FindFunction(StartExport) is not null

@@ -152,9 +152,10 @@ internal sealed class MapStore(IKvStore store)
     }
 
     /// <summary>
-    /// Replaces the record of a node. Returns false if the outcome is unknown, or if this record or
-    /// the record of <paramref name="other"/> has changed since it was read. The caller must then
-    /// read the records again.
+    /// Replaces the record of a node, unless the record has changed since it was read.
+    /// <paramref name="other"/> can name a second record that must also be unchanged. Returns false
+    /// if a record has changed or the outcome is unknown. The caller must then read the records
+    /// again.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task<bool> PutMemberAsync(

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Waverless.Apps;
 
 /// <summary>
-/// The settings of a manifest that determine the partition of each key: the number of partitions,
-/// and the placeholders that select one. Immutable.
+/// The manifest settings that determine each key's partition: the number of partitions and the
+/// partition rules. Immutable.
 /// </summary>
 internal sealed class PartitionLayout
 {
@@ -49,8 +49,7 @@ internal sealed class PartitionLayout
     /// </summary>
     public IEnumerable<int> PartitionsMovedFrom(PartitionLayout before)
     {
-        // If rules were only added, the only keys that move are those that matched no rule before. All
-        // of those keys are in partition 0.
+        // Adding a rule moves only keys that had no rule before. Such keys are all in partition 0.
         var onlyAdds = Count == before.Count && !before.Rules.Except(Rules).Any();
         return Enumerable.Range(0, onlyAdds ? 1 : before.Count);
     }

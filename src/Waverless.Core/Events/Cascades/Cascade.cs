@@ -12,8 +12,9 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     // Events whose end was reported before their creation. Always empty on a single node.
     private readonly HashSet<EventId> _endedEarly = [];
 
-    // Ids of ended events. They prevent an event from being counted twice if it runs again after a
-    // partition move. To limit memory use, _ended replaces _endedBefore when _ended is full.
+    // Ids of ended events. An event can run again after a partition move, but must count only once.
+    // Two sets limit memory use: when _ended is full, it becomes _endedBefore, and the older ids are
+    // dropped.
     private HashSet<EventId> _ended = [];
     private HashSet<EventId> _endedBefore = [];
     private readonly TaskCompletionSource _completion = new(

@@ -19,8 +19,8 @@ internal sealed class LaneBand(byte priority)
     public bool IsSpilled { get; set; }
 
     /// <summary>
-    /// Whether a new event was stored only on disk, and not in memory, while a page of events was
-    /// being read. That page may not contain the new event.
+    /// Whether an event was spilled (stored only on disk) since the current page read began. The page
+    /// may be missing that event.
     /// </summary>
     public bool SpilledSinceRead { get; set; }
 

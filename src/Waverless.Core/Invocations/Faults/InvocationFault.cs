@@ -48,8 +48,9 @@ internal static class FaultyRun
     }
 
     /// <summary>
-    /// Simulates a crash after the commit by replacing a successful result with an error. Keeps the
-    /// result if the commit has completed an event, so that the event does not run again.
+    /// Simulates a crash after the commit by replacing a successful result with an error. An
+    /// invocation whose commit has completed its event still succeeds, because an error would run the
+    /// event again.
     /// </summary>
     public static async ValueTask<FunctionOutcome> LoseResultAsync(
         ValueTask<FunctionOutcome> ending,

@@ -14,8 +14,7 @@ internal sealed partial class InvocationHost : ITransactionHost
 
     /// <summary>
     /// Whether the invocation must also commit to its partition. If true, the function's database
-    /// transaction is committed together with the partition's commit. If false, it is committed
-    /// separately.
+    /// transaction becomes part of that commit. If false, the transaction commits separately.
     /// </summary>
     private bool IsBoundToPartition =>
         _transaction is not null
@@ -59,9 +58,9 @@ internal sealed partial class InvocationHost : ITransactionHost
                 return Rejected(conflict);
             }
 
-            // Avoid a deadlock: an invocation with exclusive access to the partition may be waiting
-            // for this function's row locks. Roll back, and run the function again after that
-            // invocation.
+            // Another invocation may have exclusive access to the partition and be waiting for this
+            // function's row locks. Waiting for the partition here would then deadlock. Roll back
+            // instead, and run the function again after the other invocation.
             mustWait = result.IsCompleted && MustWaitForTurn && runner.Turns.IsTaken(Call.Home);
             if (mustWait)
             {

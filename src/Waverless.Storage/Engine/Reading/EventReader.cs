@@ -148,8 +148,8 @@ internal sealed class EventReader(IKeyspaceView keyspace, PartitionKeys keys)
     }
 
     /// <summary>
-    /// Returns the highest possible position in a lane (the events of one function with one priority).
-    /// For ready events, the position contains the priority.
+    /// Returns the highest possible position in a lane. Ready events have one lane per priority, so
+    /// their lane ends at the last position with that priority.
     /// </summary>
     private static byte[] LastOf(Lane lane, EventState state)
     {
