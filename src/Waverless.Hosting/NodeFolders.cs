@@ -5,9 +5,12 @@ namespace Waverless.Hosting;
 
 /// <summary>Provides the paths of the node's files.</summary>
 /// <remarks>
-/// A node uses a temporary folder if it has no data folder or stores its data in a database. The
-/// temporary folder is inside the data folder, if there is one. The temporary folder is created on
-/// first use, so a node that needs no app files can start on a read-only file system.
+/// A node keeps its files in a temporary folder in two cases: the node has no data folder, or it
+/// stores its data in a database. If a data folder is set, it contains the temporary folder.
+/// <para>
+/// The temporary folder is created on first use. A node that needs no app files can therefore start
+/// on a read-only file system.
+/// </para>
 /// </remarks>
 internal sealed class NodeFolders : IDisposable
 {

@@ -48,9 +48,9 @@ internal sealed class WarmRequests(
 
     /// <summary>Predicts which node will run the app. Returns null for the local node.</summary>
     /// <remarks>
-    /// An app with keys, messages or timers is expected on the owner of its first partition. Other
-    /// apps are expected on a node with a warm instance. If there is no such node, the scheduler
-    /// selects one.
+    /// If the app uses keys, messages or timers, the method chooses the node that owns partition 0.
+    /// Otherwise, the method chooses a node with a warm instance, or asks the scheduler if there is
+    /// none.
     /// </remarks>
     private NodeId? PlaceOf(DeployedApp app)
     {

@@ -151,9 +151,8 @@ internal sealed class ClusterMoves
                 await Task.Delay(MoveLimits.SweepInterval, _parts.Time, _parts.Stopping);
                 if (_parts.Members.IsReplaced)
                 {
-                    // Another process has taken over this node's id. Skip the cleanup, because it
-                    // can renew the node's registration. A renewal would make the other process's
-                    // shard moves fail.
+                    // Another process has taken over this node's id. Skip the cleanup: it can
+                    // register the node again, which would make the other process's shard moves fail.
                     return;
                 }
 
@@ -207,8 +206,8 @@ internal sealed class ClusterMoves
         }
         catch (OperationCanceledException)
         {
-            // This node is stopping. If another node is waiting for the departure, that node records
-            // it after this node is down and has no shards.
+            // This node is stopping and has not recorded that it left. Another node that waits for this
+            // node to leave can write the record instead, once this node is down and has no shards.
         }
     }
 }

@@ -38,8 +38,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
     /// <summary>Discards stalled imports.</summary>
     /// <remarks>
-    /// The method first renews this node's registration in the metadata store. The renewal prevents
-    /// stalled moves from completing later.
+    /// The node first registers again in the metadata store, which makes all its running moves fail.
+    /// A stalled move therefore cannot complete after its import is discarded.
     /// </remarks>
     /// <exception cref="StorageException">
     /// The store has failed, or the metadata is unavailable.
@@ -139,9 +139,9 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
             if (parts.PartitionsOf(shards).Count > 0)
             {
-                // An unfinished earlier move left partitions of these shards on this node. Renewing
-                // this node's registration makes that move fail, so the partitions can be deleted
-                // safely.
+                // An unfinished earlier move left partitions of these shards on this node. Deleting
+                // the partitions is safe only if that move can no longer complete. So register again,
+                // which makes all running moves to this node fail.
                 await parts.Follower.RegisterAsync(ct);
                 if (shards.Any(IsOwn))
                 {
@@ -253,8 +253,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
                 parts.OnStep(which);
 
-                // Reply with the revision of this node's registration in the metadata store. The move
-                // succeeds only if that revision is still current.
+                // Send the revision of this node's registration. The source node uses the revision as
+                // a commit condition, so the move fails if this node registers again.
                 var reply = new ImportReply { Greeting = parts.Follower.Registration };
                 return new(PeerCodec.Reply(reply));
             }

@@ -121,12 +121,18 @@ internal sealed class ShardKeeper(
 
     /// <summary>Deletes the local copies of partitions that other nodes own.</summary>
     /// <remarks>
-    /// A copy is deleted only if both the current placement map and the map on disk assign it to
-    /// another node, and that node confirms that it has the data. The map on disk matters because this
-    /// node uses it after a crash, and would serve a deleted partition as empty.
+    /// A copy is deleted only if all of these conditions hold:
+    /// <list type="bullet">
+    /// <item>The current placement map assigns the partition to another node.</item>
+    /// <item>That node confirms that it has the data.</item>
+    /// <item>
+    /// The map on disk also assigns the partition to another node. After a crash, this node starts
+    /// with the map on disk, and must not serve a deleted partition as empty.
+    /// </item>
+    /// </list>
     /// <para>
-    /// The current map must have been read after this node registered. Otherwise, an earlier move
-    /// could still assign a deleted partition to this node.
+    /// Before the call, this node must register and then read the current map. Registering makes
+    /// earlier moves fail, so they cannot assign a deleted partition to this node.
     /// </para>
     /// </remarks>
     private async Task DeleteForeignAsync(PlacementMap remembered)

@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Locks;
 
 /// <summary>
-/// Records of released locks in one partition. They are deleted with the next commit that takes a
-/// lock, or when their leases expire.
+/// Tracks the records that released locks leave behind in one partition. The next commit that takes a
+/// lock deletes these records. Otherwise, each record is deleted when its lease expires.
 /// </summary>
 internal sealed class ReleasedRecords
 {

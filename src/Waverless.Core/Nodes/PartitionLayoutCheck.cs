@@ -5,8 +5,8 @@ using Waverless.Kv;
 namespace Waverless.Nodes;
 
 /// <summary>
-/// Rejects versions whose partition settings assign existing keys to another partition, where the
-/// app would not find them.
+/// Rejects an app version if its partition settings would map existing keys to a different partition.
+/// The app would no longer find those keys.
 /// </summary>
 /// <param name="local">The node's own store.</param>
 /// <param name="parts">

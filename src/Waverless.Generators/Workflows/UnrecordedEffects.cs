@@ -99,8 +99,8 @@ internal static class UnrecordedEffects
     /// </summary>
     private static bool CreatesTask(MemberUse use, WorkflowCode code)
     {
-        // Use the generic definition of the method, so that methods such as Queue<Task>.Dequeue are
-        // not reported. They return an existing task, and their declared return type is only T.
+        // Check the return type of the generic definition. For example, Queue<Task>.Dequeue only
+        // returns an existing task. Its definition returns T, so the call is not reported.
         if (
             use.Member.OriginalDefinition
                 is not IMethodSymbol { MethodKind: MethodKind.Ordinary } method

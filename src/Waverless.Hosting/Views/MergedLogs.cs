@@ -26,8 +26,8 @@ internal sealed class MergedLogs : IViewMerge
         text?.All(c => char.IsAsciiDigit(c) || c is ':' or ',') == true;
 
     /// <summary>
-    /// Extracts the number of a node's last read entry from a log position such as <c>1:17,2:4</c>.
-    /// Returns null if the string is not a log position.
+    /// Returns the number of the last entry that was read from a node. For example, the log position
+    /// <c>1:17,2:4</c> gives 17 for node 1. Returns null if the text is not a log position.
     /// </summary>
     public static long? PositionOf(string? text, uint node)
     {

@@ -10,11 +10,12 @@ namespace Waverless.Processes.Original;
 internal static class CallArgument
 {
     /// <summary>
-    /// Returns the payload, or an empty object if there is none. For a call that a key change has
-    /// triggered, returns an object with the key.
+    /// Returns the argument for a call. If a key change triggered the call, the argument is an object
+    /// that contains the key. Otherwise, the argument is the payload, or <c>{}</c> for an empty
+    /// payload.
     /// </summary>
     /// <returns>
-    /// The JSON text. Null if the payload is not a JSON object, because the library of the original
+    /// The JSON text, or null if the payload is not a JSON object. The library of the original
     /// Waverless can read only objects.
     /// </returns>
     public static string? Of(Call call, uint task)

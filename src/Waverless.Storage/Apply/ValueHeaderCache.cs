@@ -5,10 +5,12 @@ using Waverless.Kv;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Caches the headers of values that commits of a partition have recently checked. The cache always
-/// matches the store, because only commits change values. After a failed write, the cache is discarded
-/// together with the <see cref="PartitionState"/>. Not thread-safe.
+/// Caches the value headers that a partition's commits have recently checked. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// The cache always matches the store, because only commits change values. After a failed write, the
+/// cache is discarded together with the <see cref="PartitionState"/>.
+/// </remarks>
 internal sealed class ValueHeaderCache
 {
     /// <summary>

@@ -14,8 +14,8 @@ namespace Waverless.Storage.Logs;
 internal sealed class LogImport(EngineContext context, uint number) : ILogReader, IDisposable
 {
     /// <summary>
-    /// Number of checkpoint bytes that are imported with write batches before bulk loading can begin.
-    /// Write batches are faster for small partitions, because no table file has to be synced.
+    /// Number of bytes after which a checkpoint import can switch from write batches to bulk loading.
+    /// Write batches are faster for small partitions, because bulk loading must sync a table file.
     /// </summary>
     public const int BatchedBytesMax = 16 * 1024 * 1024;
 

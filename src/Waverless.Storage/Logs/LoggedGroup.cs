@@ -43,8 +43,8 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
     public bool IsAnnounced { get; set; }
 
     /// <summary>
-    /// Whether the group's events may start before the shared log has confirmed the group. True if
-    /// the commits set no deadlines and all their events are ready to run in this partition.
+    /// Whether the events of these commits may start running before the shared log confirms the
+    /// commits. True if no commit sets a deadline and every event is ready to run in this partition.
     /// </summary>
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 

@@ -19,8 +19,8 @@ internal sealed class ShapedLink(NetworkLimits limits, TimeProvider time)
     private const int MaxChunkBytes = 16 << 10;
 
     /// <summary>
-    /// A connection may queue as much data as the link sends in this time, so that a late timer does not
-    /// leave the link idle.
+    /// Size of a connection's queue, measured as the time that the link needs to send the queued
+    /// data. The queue keeps the link busy when a timer fires late.
     /// </summary>
     private static readonly TimeSpan QueueTime = TimeSpan.FromMilliseconds(10);
 

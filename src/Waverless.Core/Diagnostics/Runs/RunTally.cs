@@ -8,8 +8,9 @@ namespace Waverless.Diagnostics.Runs;
 /// </summary>
 internal sealed class RunTally
 {
-    // The counters are never reset and may wrap around. AddTo reports the difference between each
-    // counter and its "taken" field, which holds the value from the last call with take: true.
+    // The counters are never reset and may wrap around. Instead of resetting a counter, AddTo can
+    // save the current value in the matching "taken" field. Later calls report only the increase
+    // since then.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;

@@ -12,8 +12,8 @@ internal interface IEntityStore
     ValueTask<CommitResult> CommitAsync(KvBatch batch);
 
     /// <summary>
-    /// Returns the index state of an entity type, for use as a commit condition. If the returned state
-    /// is outdated, the commit fails.
+    /// Returns the index state of an entity type. The state may come from a cache and be outdated.
+    /// Use the state as a commit condition, so that the commit fails in that case.
     /// </summary>
     ValueTask<IndexState> ExpectStateAsync(KvKey key) => IndexState.ReadAsync(this, key);
 

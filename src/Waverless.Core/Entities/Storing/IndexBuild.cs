@@ -35,10 +35,13 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     public long Converted { get; private set; }
 
     /// <summary>
-    /// Commits the next step of the index build. Returns null if the build is complete: all entities
-    /// are indexed and have the current version. If a concurrent write makes the commit fail, the
+    /// Commits the next step of the index build. If a concurrent write makes the commit fail, the
     /// next call repeats the step.
     /// </summary>
+    /// <returns>
+    /// The result of the commit. Null if all entities are already indexed and have the current
+    /// version.
+    /// </returns>
     public async ValueTask<CommitResult?> StepAsync()
     {
         var type = T.Entity;

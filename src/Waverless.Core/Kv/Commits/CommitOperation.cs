@@ -37,8 +37,8 @@ public ref struct CommitOperation
     internal readonly bool HasDataKey => Tag.HasArea() && Area == KeyArea.Data;
 
     /// <summary>
-    /// Store time at which a value expires, in Unix milliseconds. For <c>PutFor</c> and for
-    /// idempotency records, the lifetime in milliseconds.
+    /// Expiry time of a value, in Unix milliseconds on the store's clock. <c>PutFor</c> and
+    /// idempotency records use this property for a lifetime in milliseconds instead.
     /// </summary>
     public long DeadlineMs { get; internal set; }
 
@@ -60,14 +60,14 @@ public ref struct CommitOperation
     public ReadOnlySpan<byte> Function { get; internal set; }
 
     /// <summary>
-    /// Name of the destination app of an outgoing event, or of the source app of an event that was
-    /// received from another partition. In UTF-8. Empty if a new event stays in this partition.
+    /// App name in UTF-8: the destination app for an outgoing event, or the source app for an event
+    /// from another partition. Empty if a new event stays in this partition.
     /// </summary>
     public ReadOnlySpan<byte> PeerApp { get; internal set; }
 
     /// <summary>
-    /// Number of the destination partition of an outgoing event, or of the source partition of an
-    /// event that was received from another partition.
+    /// Partition number: the destination for an outgoing event, or the source for an event from
+    /// another partition.
     /// </summary>
     public int PeerPartition { get; internal set; }
 

@@ -11,8 +11,8 @@ namespace Waverless.Kv.Transfer;
 internal interface IPartitionExport : IDisposable
 {
     /// <summary>
-    /// The <see cref="Revision.Incarnation"/> of the partition's revisions: a number that identifies
-    /// the history of the data and changes when a backup is restored.
+    /// The partition's <see cref="Revision.Incarnation"/>. This number identifies the data's history,
+    /// and changes when a backup is restored.
     /// </summary>
     uint Incarnation { get; }
 

@@ -4,11 +4,11 @@ using Waverless.Binary;
 
 namespace Waverless.Workflows;
 
-/// <summary>A stored part of a workflow's history. Items can be appended.</summary>
+/// <summary>Stores a part of a workflow's history as an appendable list of items.</summary>
 /// <remarks>
-/// Format: version (1 byte), flags (1 byte), entries. Each entry begins with its kind (1 byte). An
-/// entry of kind 0 holds the id of the event that produced the following items. Every other entry
-/// is an item. Strings and data are length-prefixed. Numbers are LEB128.
+/// Format: version (1 byte), flags (1 byte), entries. Each entry begins with its kind (1 byte). Kind
+/// 0 holds the id of the event that produced the next items. All other kinds hold one history item.
+/// Strings and data are length-prefixed. Numbers are encoded as LEB128.
 /// </remarks>
 internal sealed class HistoryRecord
 {
