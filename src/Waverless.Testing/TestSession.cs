@@ -51,8 +51,9 @@ internal sealed class TestSession
 }
 
 /// <summary>
-/// Runs the test clock at normal speed once the host stops or is disposed, so that the node's
-/// shutdown timeouts can expire. This service is created after the node, so it is disposed first.
+/// Runs the test clock at normal speed once the host stops or is disposed. The node's shutdown
+/// timeouts could not expire otherwise. This service depends on the node, so that the host disposes
+/// the service before the node.
 /// </summary>
 internal sealed class TestShutdown : IHostedService, IDisposable
 {

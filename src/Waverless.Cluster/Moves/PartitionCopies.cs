@@ -91,9 +91,9 @@ internal sealed class PartitionCopies(MoveParts parts)
     }
 
     /// <summary>
-    /// Returns whether two copies of a partition have the same
-    /// <see cref="Kv.Revision.Incarnation"/>. If this node was restored from a backup, its
-    /// incarnation before the restore also counts as a match.
+    /// Returns whether two copies of a partition have the same <see cref="Kv.Revision.Incarnation"/>.
+    /// Restoring this node from a backup changes the incarnation of its copy. The incarnation from
+    /// before the restore therefore matches too.
     /// </summary>
     private bool IsSame(uint theirs, uint own) =>
         theirs == 0

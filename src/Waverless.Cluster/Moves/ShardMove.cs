@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // The move may have paused the shards' events, and they resume only when the shards are
-        // reopened. Close the shards, so that ShardKeeper reopens them.
+        // The move may have paused the shards' events. Only reopening a shard resumes its events, and
+        // ShardKeeper reopens only closed shards. Therefore, close the shards now.
         Close();
     }
 
@@ -274,9 +274,9 @@ internal sealed class ShardMove(
 
     private async Task<bool> TryChangeMapAsync((NodeId Node, ulong Number)[] greetings)
     {
-        // Read the target node's state before the placement map. A move to a node that is leaving
-        // cannot change the map. If the target is leaving, the map that is read next therefore shows
-        // the final outcome of this move.
+        // Read the target node's state first and the placement map second. Once the target is
+        // leaving, no pending map update of this move can succeed. A map that is read after that
+        // point therefore shows the move's final outcome.
         var store = parts.Follower.Store;
         var member = await store.FindMemberAsync(to, parts.Stopping);
         if (await store.FindMapAsync(parts.Stopping) is not { } found)
@@ -300,8 +300,8 @@ internal sealed class ShardMove(
 
         if (member is { Entry.State: not MemberEntry.Types.State.InService })
         {
-            // Use the stored placement map. An earlier attempt to change it may have succeeded, and
-            // the target node may then have moved the shards to other nodes.
+            // Update the local placement map before failing. An earlier attempt of this move may have
+            // succeeded, and the leaving target may already have passed the shards on to other nodes.
             parts.Homes.TryUpdate(map);
             throw new MoveFailedException($"node {to} started leaving the cluster during the move");
         }

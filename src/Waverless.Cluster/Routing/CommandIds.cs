@@ -12,8 +12,9 @@ namespace Waverless.Cluster.Routing;
 internal sealed class CommandIds(ulong bootId)
 {
     /// <summary>
-    /// Number of client ids. The store keeps 64 command ids per client, so a commit can be retried
-    /// safely until this node has started 1,024 (16 * 64) more commits to the same shard.
+    /// Number of client ids. The store keeps 64 command ids per client, or 1,024 for all 16 clients.
+    /// Retrying a commit is therefore safe until this node has started 1,024 more commits to the same
+    /// shard.
     /// </summary>
     private const ulong Clients = 16;
 

@@ -11,8 +11,8 @@ namespace Waverless.Runtime;
 
 /// <summary>
 /// Extension methods that create the response of a function. If
-/// <see cref="FunctionContext.ContentType"/> is null, the response has the default media type of
-/// its kind.
+/// <see cref="FunctionContext.ContentType"/> is null, the methods use a default media type, such as
+/// <c>text/plain</c> for text.
 /// </summary>
 public static class FunctionContextAnswerExtensions
 {

@@ -25,8 +25,8 @@ internal sealed class KeyExpiry(DeadlineParts parts)
             commit.Expire(key.Key.Span, key.Number, key.DeadlineMs, key.Area);
         }
 
-        // The keys had expired when they were read. The commit's store time must not be earlier than their
-        // deadlines, even if the clock has been set back since.
+        // The clock may have been set back since the keys were found to be expired. Make sure that
+        // the commit's timestamp is not earlier than any key's deadline.
         commit.Stamp(default, keys.Max(key => key.DeadlineMs), 0);
         var result = await parts.Commits.CommitAsync(
             partition.App,

@@ -4,9 +4,8 @@ using System.Security.Cryptography;
 namespace Waverless.Processes.Checkpoints;
 
 /// <summary>
-/// Records the files of a finished folder, so that missing or changed files are detected before the
-/// folder is used. If data is missing from a checkpoint, CRIU may wait forever, or the restored JVM
-/// may crash.
+/// Detects missing or changed files in a folder by comparing the folder with a recorded file list. An
+/// incomplete checkpoint must not be used: CRIU could wait forever, or the restored JVM could crash.
 /// </summary>
 internal static class Seal
 {

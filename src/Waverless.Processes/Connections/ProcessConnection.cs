@@ -72,8 +72,8 @@ internal sealed class ProcessConnection : IDisposable
         TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastUse));
 
     /// <summary>
-    /// Whether at least one call is running, and every running call has been cancelled and belongs to
-    /// an app version that was replaced.
+    /// Whether all running calls are orphaned. False if no call is running. An orphaned call has been
+    /// cancelled and belongs to a replaced app version.
     /// </summary>
     public bool HasOnlyLeftOverCalls =>
         !_calls.IsEmpty && _calls.Values.All(call => call.IsOrphaned);

@@ -172,9 +172,9 @@ internal sealed class OriginalChannel(
         _kv.Remove(frame.Id);
         if (asked is null || asked.LastId != frame.Id)
         {
-            // A delete request first reads the old values. If such a read is rejected, the deletion
-            // continues, because a function may be allowed to delete a key but not to read it. The
-            // reply then lacks the old values.
+            // Ignore a rejected read that is part of a delete request. The read only fetches the old
+            // values for the reply. A function may be allowed to delete a key but not to read it, so
+            // the deletion continues without the old values.
             return;
         }
 

@@ -12,8 +12,8 @@ namespace Waverless.Processes.Starting;
 internal sealed class GuardedProcess : IDisposable
 {
     /// <summary>
-    /// Maximum time to wait for the end of the output. A child process can keep the output open if it
-    /// has left the Unix session and is not in a control group.
+    /// Maximum time to wait for the end of the output. A surviving child process can keep the output
+    /// open. Without a control group, a child survives if it has left the Unix session.
     /// </summary>
     private static readonly TimeSpan _outputTimeout = TimeSpan.FromSeconds(2);
 
@@ -44,8 +44,8 @@ internal sealed class GuardedProcess : IDisposable
     public Task<int> Exited { get; }
 
     /// <summary>
-    /// Text with the resource limits that the process has reached and its last lines of output. This
-    /// text usually explains why the process ended.
+    /// Text that usually explains why the process ended. The text lists the resource limits that were
+    /// reached and quotes the last lines of output.
     /// </summary>
     public string ExitDetails => _limitsHit + _tail.Quote();
 

@@ -266,8 +266,8 @@ internal sealed partial class Partition
 
     private void Announce(Revision revision, Commit commit, SkippedOrdinals skipped)
     {
-        // The commit listener is not notified if the local copy of the partition was lost. The next
-        // owner then loads the events from the shared log.
+        // Do not notify the listener if this node has lost its copy of the partition. The partition's
+        // next owner loads the events from the shared log instead.
         var hasNews = commit.EventCount + commit.CompletionCount > 0 || commit.HasDeadlines;
         if (hasNews && Log is not { IsLost: true })
         {

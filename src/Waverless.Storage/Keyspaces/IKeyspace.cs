@@ -28,8 +28,8 @@ internal interface IKeyspace : IKeyspaceView
     /// <param name="from">First key.</param>
     /// <param name="to">Last key.</param>
     /// <param name="wasVisible">
-    /// Whether snapshots may read the records. If true and any snapshot is open, the files remain until
-    /// the next compaction.
+    /// Whether an open snapshot might read the records. If true, no files are deleted while a
+    /// snapshot is open. The next compaction removes the files instead.
     /// </param>
     void Drop(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool wasVisible) { }
 

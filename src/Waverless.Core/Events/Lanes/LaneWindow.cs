@@ -28,9 +28,8 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
                 return true;
             }
 
-            // NextCount counts the queued events that already hold their ordering key. These events
-            // do not wait for a full batch, because they would block all later events with the same
-            // key.
+            // Events that already hold their ordering key (NextCount) do not wait for a full batch.
+            // While such an event waits, it blocks all later events with the same key.
             if (_hasElapsed || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;

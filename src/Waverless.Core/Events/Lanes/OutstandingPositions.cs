@@ -5,7 +5,7 @@ namespace Waverless.Events;
 /// store. There is one instance per priority.
 /// </summary>
 /// <remarks>
-/// No ready event of this priority is stored before the lowest tracked position. Use
+/// The store has no ready event of this priority below the lowest tracked position. Use
 /// <see cref="AddLate"/> to add a position out of order. Not thread-safe: callers must hold the lock
 /// of the <see cref="FunctionLane"/>.
 /// </remarks>

@@ -50,8 +50,8 @@ internal static class RecordedTarget
         call.Event is { } record ? IncomingRequest.Of(record) : null;
 
     /// <summary>
-    /// Returns whether a request's query string is empty or serves as the payload. The history does
-    /// not append such a query string to the path.
+    /// Returns whether the history omits the query string from a request's target. The query string
+    /// is omitted if it is empty or if it is the function's payload.
     /// </summary>
     private static bool IsPayload(InvocationRequest? request) =>
         request?.HttpHead is { IsQueryOnly: false } head
@@ -76,8 +76,9 @@ internal static class RecordedTarget
     }
 
     /// <summary>
-    /// Masks the values of sensitive fields in a recorded query string, and the same values in the
-    /// path. This includes route values, because they are recorded in the query string.
+    /// Masks sensitive fields in a recorded query string. If a masked value also appears in the path,
+    /// it is masked there too. Route values are covered, because they are recorded in the query
+    /// string.
     /// </summary>
     public static string Mask(string target, SensitiveFields sensitive)
     {

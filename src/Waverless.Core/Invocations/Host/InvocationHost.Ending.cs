@@ -155,9 +155,10 @@ internal sealed partial class InvocationHost
     }
 
     /// <summary>
-    /// Returns the outcome of a run whose event was already completed by another run. The writes
-    /// are not committed. A single event counts as completed. A batch fails, because the other run
-    /// may have completed only some of the events. They are then retried one by one.
+    /// Returns the outcome of a duplicate run: another run has already completed the event. The
+    /// duplicate's writes are not committed. A run for a single event counts as completed. A run for
+    /// a batch fails, because some of its events may still be unprocessed. Those events are retried
+    /// one by one.
     /// </summary>
     private FunctionOutcome AlreadyCompleted() =>
         Call.Window is null || _call.Claim is not null
