@@ -83,10 +83,12 @@ internal static class MediaType
     }
 
     /// <summary>
-    /// Returns whether the body begins like a complete HTML page. Single tags are not enough,
-    /// because a function can return text that it has received. If this text were sent as HTML, a
-    /// browser would run its scripts.
+    /// Returns whether the body begins with an HTML doctype or an <c>html</c> tag.
     /// </summary>
+    /// <remarks>
+    /// Other tags do not count, because a function may echo untrusted text. A browser would run the
+    /// scripts in that text if the response were labelled as HTML.
+    /// </remarks>
     private static bool IsHtmlPage(ReadOnlySpan<byte> body)
     {
         var start = body.TrimStart(" \t\r\n"u8);

@@ -136,8 +136,9 @@ internal readonly struct RequestBody
     }
 
     /// <summary>
-    /// Removes the server's limit (30 MB in Kestrel), because the function's own limit applies. The
-    /// server's limit would also interrupt reading the rest of a rejected request.
+    /// Removes the web server's size limit for the body (30 MB in Kestrel). The function's own
+    /// limit applies instead. Without its limit, the server can also read a rejected request to the
+    /// end.
     /// </summary>
     public static void LiftServerLimit(HttpContext context) => SetServerLimit(context, null);
 

@@ -10,9 +10,9 @@ internal static class CallLimits
     public const int HopsMax = 4;
 
     /// <summary>
-    /// Number of running invocations at which a partition's owner counts as busy for a function. The
-    /// owner may then send further events for that function to other nodes. Only invocations that
-    /// share the function's concurrency limit are counted.
+    /// Number of running invocations at which a function counts as busy on a node. A partition's
+    /// owner may send the events of a busy function to other nodes. The count covers all
+    /// invocations that share the function's concurrency limit.
     /// </summary>
     public const int BusyThreshold = 16;
 

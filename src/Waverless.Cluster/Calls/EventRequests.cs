@@ -22,8 +22,8 @@ internal sealed class EventRequests(
 )
 {
     /// <summary>
-    /// Maximum time after a function's deadline until this node notifies the event's owner that the
-    /// function is still running. The function is not stopped.
+    /// Maximum time to wait for a function after its deadline. This node then tells the event's
+    /// owner that the function is overdue. The function keeps running.
     /// </summary>
     private static readonly TimeSpan OverdueDelay = OverdueRuns.GracePeriod;
 
@@ -95,9 +95,9 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // Restart the timeout, so that the time spent waiting for a slot does not count. If
-                // the function then outlasts the request, this node replies that the function is
-                // overdue. The sender asks for the outcome later.
+                // Restart the timeout, so that the wait for a slot does not count. The function may
+                // now still be running when the reply is due. In that case, this node replies
+                // "overdue", and the sender asks for the outcome later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

@@ -85,12 +85,12 @@ internal sealed class Prober(
         );
 
     /// <summary>
-    /// Responds to a ping. <paramref name="sender"/> is the local membership record of the pinging
-    /// node.
+    /// Responds to a ping. <paramref name="sender"/> is this node's record of the pinging node.
     /// </summary>
     /// <remarks>
-    /// The response includes this record if the record marks the pinging node as not alive, or has a
-    /// higher boot number than the ping. The pinging node can then refute the record.
+    /// If the record says that the pinging node is not alive, the response includes the record, so
+    /// that the pinging node can refute it. The response also includes a record whose boot number
+    /// is higher than the ping's.
     /// </remarks>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(
@@ -253,10 +253,13 @@ internal sealed class Prober(
     }
 
     /// <summary>
-    /// Marks the target of an unanswered probe as suspected. Also worsens the local health score,
-    /// because this node may be slow. If other nodes were asked to probe indirectly, the score
-    /// worsens only by the number of those nodes that did not reply.
+    /// Marks the target of an unanswered probe as suspected. Also worsens this node's health score,
+    /// because the cause may be that this node is slow.
     /// </summary>
+    /// <remarks>
+    /// After a direct probe, the penalty is 1. After an indirect probe, the penalty is 1 for each
+    /// node that was asked to help and did not reply.
+    /// </remarks>
     private void Fail(TimeSpan now, Probe probe)
     {
         if (

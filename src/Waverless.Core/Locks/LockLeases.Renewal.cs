@@ -47,8 +47,8 @@ internal sealed partial class LockLeases
             return;
         }
 
-        // The deadline is calculated before the request, so that the lease never expires later on
-        // this node than on the node that granted the lock.
+        // Calculate the deadline before sending the request. The lease then expires on this node no
+        // later than on the node that granted the lock.
         var deadlineMs = NowMs + (LeaseSeconds * 1_000L);
         var isHeld = await _remote!.RenewAsync(holder);
         if (isHeld == true)

@@ -129,8 +129,8 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Grants the exclusive turn if the first waiter requests it. Otherwise, resumes all waiters that
-    /// are ahead of the first request for the turn.
+    /// Resumes waiters from the front of the queue, and stops at the first waiter that wants the
+    /// exclusive turn. That waiter gets the turn only if it is first in the queue.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {

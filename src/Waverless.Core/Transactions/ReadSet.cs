@@ -46,8 +46,8 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // The key was read before. Keep the earlier mark, unless it only records that the key
-            // exists. The new mark may be more precise, because it can include the revision.
+            // The key was read before, and the first mark normally stays. A Present mark is
+            // replaced, because it has no revision and the new mark may have one.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

@@ -71,8 +71,8 @@ internal sealed class StoreRestore(string backup, string store, DateTimeOffset n
     }
 
     /// <summary>
-    /// Flushes all files in a folder to disk. This is necessary because RocksDB flushes only its
-    /// write-ahead log when the restore writes to the copied store.
+    /// Flushes all files in a folder to disk. The restore writes to the copied store through
+    /// RocksDB, but RocksDB flushes only its write-ahead log.
     /// </summary>
     private static void FlushAll(string folder)
     {

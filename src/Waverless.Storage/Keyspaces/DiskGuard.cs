@@ -1,10 +1,12 @@
 namespace Waverless.Storage.Keyspaces;
 
 /// <summary>
-/// Rejects writes before the disk is completely full. After a write fails on a full disk, RocksDB
-/// checks for free space only every 5 seconds. Writes that this class rejects succeed again as soon
-/// as there is enough space. Thread-safe.
+/// Rejects writes before the disk is completely full. Thread-safe.
 /// </summary>
+/// <remarks>
+/// The guard lets writes resume as soon as there is enough space. RocksDB itself recovers more
+/// slowly: after a write fails on a full disk, it checks for free space only every 5 seconds.
+/// </remarks>
 /// <param name="reserveBytes">
 /// Free bytes below which writes are rejected. 0 disables the check.
 /// </param>

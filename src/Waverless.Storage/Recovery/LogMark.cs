@@ -193,8 +193,8 @@ internal sealed class LogMark : IDisposable
                     _logs = [.. LogScan.FilesOf(_folder).Select(LogScan.NumberOf).Take(LogsMax)];
                 }
 
-                // Record the length that RocksDB's manifest had at the previous save. Data up to that
-                // length has reached the disk by now, but newer data may not have.
+                // The marker must not claim more of RocksDB's manifest than is on disk. The newest
+                // part may not be synced yet, so record the length that the previous save measured.
                 var manifest = ManifestFile.Of(_folder);
                 _manifest = _manifest.Number == 0 ? manifest : _nextManifest;
                 _nextManifest = manifest;
@@ -291,8 +291,8 @@ internal sealed class LogMark : IDisposable
 }
 
 /// <summary>
-/// Detects whether the operating system has restarted. Data that a killed process had written is lost
-/// only if the operating system crashed afterwards.
+/// Detects whether the operating system has restarted. Without a restart, everything that a killed
+/// process wrote is still there. After a restart, unsynced writes may be lost.
 /// </summary>
 internal static class SystemBoot
 {

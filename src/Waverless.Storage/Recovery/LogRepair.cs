@@ -34,7 +34,7 @@ internal sealed class LogRepair(string folder)
             Truncate(damage);
 
             // The repaired store needs a higher incarnation number, but the old number may be lost.
-            // The numbers are Unix timestamps, so use the current time.
+            // Incarnation numbers are Unix timestamps, so the current time gives a higher one.
             RestoreStamp.Write(_store, StoreIdentity.NextIncarnation(now, previous: 0), now);
             File.Delete(Path.Combine(_store, LogMark.FileName));
             FolderSync.Flush(_store);

@@ -74,14 +74,14 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     }
 
     /// <summary>
-    /// Responds with the value that a key had at the revision or time in the query parameter
-    /// <c>asOf</c>. If the parameter is missing, responds with the current value.
+    /// Responds with a past value of a key. The query parameter <c>asOf</c> selects the revision or
+    /// time. Without <c>asOf</c>, responds with the current value.
     /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="place">The key and its partition.</param>
     /// <param name="answerNow">
-    /// Responds with the current value. Called if the requested value is not in the change log but is
-    /// still the key's current value.
+    /// Writes the key's current value as the response. Called if the change log did not keep the
+    /// requested value and the key has not changed since.
     /// </param>
     public async Task GetValueAsync(
         HttpContext context,
@@ -201,8 +201,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var batch = new KvBatch();
         if (now.State == PastState.Absent)
         {
-            // Require that the key has not changed since it was read. A check that the key is still
-            // absent would miss a write followed by a delete.
+            // Require that the key has not changed since it was read, using a range with only this
+            // key. RequireAbsent is not enough, because it would miss a write followed by a delete.
             byte[] next = [.. place.Key.Span, 0];
             var since = Math.Max(now.Seen, now.Number);
             batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);

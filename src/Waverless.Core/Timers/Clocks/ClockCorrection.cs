@@ -75,9 +75,12 @@ internal sealed class ClockCorrection(
     }
 
     /// <summary>
-    /// Returns the corrected state of an interval timer, or null if no correction is needed. If the
-    /// timer has already fired for the corrected time, the next occurrence is delayed by 1 ms.
+    /// Returns the corrected state of an interval timer, or null if no correction is needed.
     /// </summary>
+    /// <remarks>
+    /// The corrected schedule must not repeat times that fired while the clock was ahead. If the
+    /// old and new schedules line up, the new schedule is therefore shifted by 1 ms.
+    /// </remarks>
     private TimerRecord? CorrectInterval(TimerRecord timer, long intervalMs)
     {
         if (timer.NextMs <= note.NowMs + intervalMs)
