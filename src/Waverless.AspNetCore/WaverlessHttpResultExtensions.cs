@@ -18,8 +18,8 @@ public static class WaverlessHttpResultExtensions
     public static IResult ToHttpResult(this InvocationResult result) => new FunctionResult(result);
 
     /// <summary>
-    /// Converts a call by a typed client to an HTTP result, as if the function had been called over
-    /// HTTP. The host's response begins when the function has ended.
+    /// Converts a typed client's call to an HTTP result, as if the function had been called over
+    /// HTTP. The response is sent only after the function has ended.
     /// </summary>
     /// <typeparam name="T">Type of the value that the function returns.</typeparam>
     /// <param name="call">The running call.</param>

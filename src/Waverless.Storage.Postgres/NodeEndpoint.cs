@@ -11,8 +11,8 @@ namespace Waverless.Storage.Postgres;
 internal static class NodeEndpoint
 {
     /// <summary>
-    /// Returns the configured address. If none is configured, returns a free port on the local
-    /// address that is used to connect to the database. The id of the result is not set.
+    /// Returns the configured address. The default is the local IP address through which this host
+    /// reaches the database, with a free port. The node id in the result is not set.
     /// </summary>
     /// <exception cref="ClusterSetupException">The configured address is invalid.</exception>
     public static async Task<NodeAddress> FindAsync(

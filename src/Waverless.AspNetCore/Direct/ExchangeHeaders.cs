@@ -14,8 +14,8 @@ internal static class ExchangeHeaders
     /// </summary>
     public const string Call = "Waverless-Call";
 
-    // Removed from requests, so that a caller cannot forge the invocation id. CGI and WSGI servers
-    // treat this name as Waverless-Call.
+    // CGI and WSGI servers treat this header as Waverless-Call. It is removed from requests, so that
+    // a caller cannot use it to forge the invocation id.
     private const string CallLookalike = "Waverless_Call";
 
     private const string ForwardedFor = "X-Forwarded-For";

@@ -6,10 +6,14 @@ namespace Waverless.AspNetCore.Functions;
 /// Decompresses a request body. Throws <see cref="IOException"/> if the body is invalid or truncated.
 /// </summary>
 /// <remarks>
-/// The .NET decompressors do not report truncated input, so this class detects it. A Brotli or zlib
-/// body is truncated if the decompressor reads past the end of the body. A gzip decompressor always
-/// reads past the end, so this class appends a known gzip member. The body is complete only if that
-/// member decompresses correctly.
+/// The .NET decompressors do not report truncated input, so this class detects it.
+/// <para>
+/// Brotli and zlib: the body is truncated if the decompressor reads past its end.
+/// </para>
+/// <para>
+/// Gzip: the decompressor always reads past the end, so this class appends a small gzip stream with
+/// known content. The body is complete only if that content is decompressed correctly.
+/// </para>
 /// </remarks>
 internal sealed class DecompressedStream : ReadStream
 {
@@ -119,8 +123,8 @@ internal sealed class DecompressedStream : ReadStream
 }
 
 /// <summary>
-/// Passes a compressed body to its decompressor. Records whether the decompressor reached the end
-/// of the body, and can append bytes after the end.
+/// Passes a compressed body to its decompressor and helps to detect truncation. It records whether
+/// the decompressor read past the end of the body, and can then supply extra bytes as a test.
 /// </summary>
 internal sealed class CompressedStream(Stream body) : ReadStream
 {

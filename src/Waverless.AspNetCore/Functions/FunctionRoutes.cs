@@ -118,8 +118,8 @@ internal sealed class KnownAppConstraint(NodeAccess node) : IRouteConstraint
 }
 
 /// <summary>
-/// Allows path segments after a function's name only if the app handles HTTP requests itself or the
-/// function declares <c>partition: {route: N}</c>.
+/// Route constraint for URLs with extra segments after the function's name. Such a URL matches only
+/// if the app handles HTTP requests itself or the function declares <c>partition: {route: N}</c>.
 /// </summary>
 internal sealed class RouteSegmentConstraint(NodeAccess node) : IRouteConstraint
 {

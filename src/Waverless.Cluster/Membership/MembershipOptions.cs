@@ -20,8 +20,8 @@ internal sealed record MembershipOptions
     public int IndirectProbes { get; init; } = 3;
 
     /// <summary>
-    /// Minimum time that a node stays suspected before it is declared failed. Applies if
-    /// <see cref="SuspicionConfirmations"/> other nodes also suspect the node.
+    /// Minimum time that a node stays suspected before it is declared failed. The timeout drops to
+    /// this minimum when <see cref="SuspicionConfirmations"/> other nodes confirm the suspicion.
     /// </summary>
     public TimeSpan MinSuspicionTimeout { get; init; } = TimeSpan.FromMilliseconds(1_500);
 

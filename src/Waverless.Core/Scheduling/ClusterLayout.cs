@@ -50,8 +50,8 @@ internal sealed class ClusterLayout
     public float LowestFactor { get; } = 1;
 
     /// <summary>
-    /// Returns the expected run time of an invocation on a node, relative to the cluster's average. A
-    /// higher weight per invocation slot gives a lower factor.
+    /// Returns a node's expected run time relative to the cluster's average. For example, a node with
+    /// twice the average weight per slot has the factor 0.5.
     /// </summary>
     public float RunFactor(int node) => _runFactors[node];
 

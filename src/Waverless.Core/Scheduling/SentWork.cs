@@ -7,8 +7,9 @@ namespace Waverless.Scheduling;
 /// estimate is always current. Thread-safe without locks.
 /// </summary>
 /// <remarks>
-/// Each node has a leaky bucket that drains at the estimated rate at which the node completes this
-/// scheduler's work. Nodes whose ids are equal modulo <see cref="NodesMax"/> share a bucket.
+/// Each node has a leaky bucket. Sent work fills the bucket, and the bucket drains as fast as the
+/// node is estimated to complete that work. Nodes share a bucket if their ids are equal modulo
+/// <see cref="NodesMax"/>.
 /// </remarks>
 internal sealed class SentWork
 {

@@ -163,8 +163,8 @@ internal sealed class AppStartup(
     }
 
     /// <summary>
-    /// Returns whether a content hash belongs to the host's own version of an app. A null hash
-    /// matches if the host does not provide the app.
+    /// Returns whether a content hash belongs to the host's own version of an app. If the host does
+    /// not provide the app, returns true only for a null hash.
     /// </summary>
     private bool IsBuiltIn(string app, string? hash) =>
         BuiltInHashOf(app) == hash

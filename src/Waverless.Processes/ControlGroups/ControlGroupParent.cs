@@ -9,8 +9,8 @@ namespace Waverless.Processes.ControlGroups;
 internal sealed class ControlGroupParent
 {
     /// <summary>
-    /// Name of the child control group that the node's process moves into. The node's original
-    /// group must contain no processes before its child groups can be used.
+    /// Name of the child control group that the node moves its own process into. The move empties the
+    /// parent group, which Linux requires before child groups can be used.
     /// </summary>
     public const string NodeGroup = "waverless-node";
 
@@ -119,13 +119,13 @@ internal sealed class ControlGroupParent
     }
 
     /// <summary>
-    /// Returns whether processes can be added to children of the node's control group. Tries to
-    /// move the node out of its group if necessary.
+    /// Returns whether child groups of the node's control group can hold processes. Linux allows this
+    /// only if the group is the root group or has no processes itself. If necessary, tries to move
+    /// the node out of the group.
     /// </summary>
     /// <remarks>
-    /// Linux requires the parent group to be empty, unless it is the root group. Only the root group
-    /// has no <c>cgroup.type</c> file. The process list is checked because enabling a controller can
-    /// succeed even if the group is not empty.
+    /// The root group is the only one without a <c>cgroup.type</c> file. Enabling a controller would
+    /// not be a reliable test, because it can succeed even if the group has processes.
     /// </remarks>
     private static bool IsFree(string own) =>
         !File.Exists(Path.Combine(own, "cgroup.type"))

@@ -98,8 +98,8 @@ internal sealed class ProcessApp(
     }
 
     /// <summary>
-    /// Calls a function through the process protocol. Do not split this method: each additional
-    /// async method would cost more than handling the call's frames.
+    /// Calls a function through the process protocol. Do not split this method: the overhead of one
+    /// more async method exceeds the cost of handling the call's frames.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<InvocationResult> CallAsync(

@@ -52,10 +52,10 @@ public static class JoinClient
                     TargetHost = "join",
                     EnabledSslProtocols = SslProtocols.Tls13,
                     ApplicationProtocols = [JoinMessages.Protocol],
-                    // Accept any server certificate, because the cluster's certificate authority is
-                    // not known yet. The token proof in the join request is valid only for this
-                    // certificate. Check() later verifies that the cluster that issued the token
-                    // also signed the certificate.
+                    // Accept any server certificate for now, because the cluster's certificate
+                    // authority is not known yet. This is safe for two reasons. The request's proof
+                    // is bound to this certificate, so it cannot be relayed. Check() later verifies
+                    // that the token's cluster signed the certificate.
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                         (server = certificate?.GetRawCertData() ?? []).Length > 0,
                 },

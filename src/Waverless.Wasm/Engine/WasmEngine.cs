@@ -6,9 +6,9 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Engine;
 
 /// <summary>
-/// The Wasmtime engine that all hosts in the process share. The engine is reference-counted.
-/// Releasing the last reference frees its address space. Modules and stores keep their own native
-/// data alive.
+/// The Wasmtime engine that all hosts in the process share. It is reference-counted, and releasing
+/// the last reference frees its address space. Modules and stores that still exist keep their own
+/// native data alive.
 /// </summary>
 internal sealed class WasmEngine
 {

@@ -9,8 +9,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Management.Live;
 
 /// <summary>
-/// Streams new log lines of all nodes. The log is polled for each connected client, so it costs
-/// nothing while no client is connected.
+/// Streams new log lines of all nodes. Each connection polls the log separately, so nothing is polled
+/// while no client is connected.
 /// </summary>
 internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, TimeProvider time)
 {

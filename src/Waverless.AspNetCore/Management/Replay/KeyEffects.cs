@@ -7,8 +7,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Finds the functions that were started by changes of a key. The invocation history contains the
-/// commit that started each invocation.
+/// Finds the functions that were triggered by changes to a key. It searches the invocation history,
+/// which records the commit that triggered each invocation.
 /// </summary>
 internal static class KeyEffects
 {

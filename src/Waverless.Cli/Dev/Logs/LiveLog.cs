@@ -14,8 +14,8 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Maximum time for which log lines are held back before they are printed. If a failure message
-    /// quotes a line during this time, the line is not printed separately.
+    /// Maximum time that a log line is held back. If a failure message includes the line during this
+    /// time, the line is not printed a second time.
     /// </summary>
     private static readonly TimeSpan MaxHoldDuration = TimeSpan.FromSeconds(1);
 
@@ -68,9 +68,9 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
     public void Flush() => Flush(isLast: true);
 
     /// <summary>
-    /// Delays an app's log entries until the returned object is disposed, for at most
-    /// <see cref="MaxHoldDuration"/> each. Failures are not delayed, so a failed reload prints its error
-    /// before the process's last output.
+    /// Holds back an app's log entries until the returned object is disposed. No entry waits longer
+    /// than <see cref="MaxHoldDuration"/>. Failures are not held back. For example, the error of a
+    /// failed reload appears before the last output of the process.
     /// </summary>
     public IDisposable Hold(string app)
     {

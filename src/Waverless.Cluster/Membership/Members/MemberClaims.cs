@@ -237,12 +237,12 @@ internal sealed class MemberClaims(
 internal static class BootConflict
 {
     /// <summary>
-    /// Returns whether another process with this node's id and a higher boot number has ended. This
-    /// is certain if that process is marked as down, has left, or used this node's current address.
+    /// Returns whether the other process has certainly ended: it is marked as down, has left, or used
+    /// this node's current address.
     /// </summary>
     /// <remarks>
-    /// If the other process has ended, this node raises its own boot number. Otherwise, this node
-    /// stops.
+    /// The other process has the same node id and a higher boot number. If it has ended, this node
+    /// raises its own boot number and continues. Otherwise, this node stops.
     /// </remarks>
     public static bool HasEnded(MemberRecord other, MemberRecord self) =>
         other.Profile.Address == self.Profile.Address || !other.IsPresent;

@@ -10,8 +10,8 @@ namespace Waverless.Apps.Packaging;
 /// Existing packages must keep their hash, so newer settings are included only if they are set.
 /// <para>
 /// The text never includes <c>idempotent</c>, <c>retry</c>, <c>batch</c>, <c>history</c>,
-/// <c>quota</c>, <c>scheduler</c> or <c>answer</c>. These settings affect the hash only if the app
-/// has a manifest file, which is also hashed.
+/// <c>quota</c>, <c>scheduler</c> or <c>answer</c>. If the app has a manifest file, these settings
+/// still affect the hash, because the file is hashed too.
 /// </para>
 /// </remarks>
 internal static class ManifestText

@@ -76,8 +76,8 @@ internal static class ValueHistory
     }
 
     /// <summary>
-    /// Returns whether a changed key is the given key or one of its index entries. In older log
-    /// records, index entries can contain a copy of the key's value.
+    /// Returns whether a changed key is the given key or one of its index entries. Index entries
+    /// count because, in older log records, they can contain a copy of the key's value.
     /// </summary>
     private static bool MatchesKey(ReadOnlySpan<byte> changed, ReadOnlySpan<byte> key) =>
         changed.SequenceEqual(key) || (IndexKeys.Contains(changed) && changed.EndsWith(key));
