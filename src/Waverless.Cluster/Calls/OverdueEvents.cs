@@ -8,8 +8,8 @@ using Waverless.Messaging;
 namespace Waverless.Cluster.Calls;
 
 /// <summary>
-/// Stores the outcomes of events that this node ran for other nodes and that exceeded their deadline.
-/// The node that owns an event requests its outcome later. Thread-safe.
+/// Stores the outcomes of overdue events, so that their owners can request them later. An event is
+/// overdue if it exceeds its deadline while this node runs it for another node. Thread-safe.
 /// </summary>
 internal sealed class OverdueEvents(TimeProvider time)
 {

@@ -20,12 +20,12 @@ internal interface IStoreIdentity
     bool IsNewStore { get; }
 
     /// <summary>
-    /// Makes new partitions start at a time-based revision number instead of 1. A cluster node
-    /// calls this method directly after opening the engine.
+    /// Makes new partitions start at a time-based revision number instead of 1. A cluster node calls
+    /// this method directly after opening the engine.
     /// </summary>
     /// <remarks>
-    /// Other nodes use revision numbers to detect duplicate messages, for example. A partition that
-    /// replaces a lost one must therefore not reuse its numbers.
+    /// A partition that replaces a lost one must not repeat the old revision numbers. For example,
+    /// other nodes would mistake its messages for duplicates.
     /// </remarks>
     void UseTimeBasedRevisions();
 }

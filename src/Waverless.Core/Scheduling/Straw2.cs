@@ -23,8 +23,7 @@ internal static class Straw2
 
     /// <summary>
     /// Selects several nodes for a key, best first. A failure domain is used twice only after all
-    /// domains have been used. As long as no domain is used twice, requesting more nodes does not
-    /// change the first ones.
+    /// domains have been used. Requesting more nodes only appends nodes to the result.
     /// </summary>
     /// <param name="key">The key to place.</param>
     /// <param name="straws">The nodes. Their ids must be distinct.</param>

@@ -12,8 +12,8 @@ internal static class AppFinder
     /// <param name="path">Path to search.</param>
     /// <param name="limits">Size limits for each package.</param>
     /// <param name="isRestored">
-    /// Whether to use the more lenient checks for packages that an earlier run of the host may have
-    /// accepted.
+    /// Whether the host may have accepted the packages in an earlier run. If true, the checks are
+    /// more lenient.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// The path contains no apps, or an invalid one.
@@ -40,8 +40,8 @@ internal static class AppFinder
     /// <param name="path">Path to search.</param>
     /// <param name="limits">Size limits for each package.</param>
     /// <param name="isRestored">
-    /// Whether to use the more lenient checks for packages that an earlier run of the host may have
-    /// accepted.
+    /// Whether the host may have accepted the packages in an earlier run. If true, the checks are
+    /// more lenient.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// A zip file is missing, or an app is invalid.

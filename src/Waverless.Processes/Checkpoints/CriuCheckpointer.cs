@@ -42,8 +42,8 @@ internal sealed class CriuCheckpointer(ILogger log) : ICheckpointer
     private readonly Lock _gate = new();
     private Task<string?>? _probe;
 
-    // A checkpoint is valid only until the machine restarts, because clocks that count from the
-    // start of the machine would otherwise run backwards.
+    // The key contains the boot id, so a reboot invalidates all checkpoints. A process that is
+    // restored after a reboot would see its monotonic clock run backwards.
     public string CompatibilityKey { get; } =
         _criu is not null && File.Exists(BootId)
             ? $"{File.ReadAllText(BootId).Trim()} {StartKey.FileStamp(_criu)}"

@@ -42,9 +42,9 @@ internal sealed class PartitionState
     public DeferredCounts Deferred { get; set; }
 
     /// <summary>
-    /// Cache of value headers that avoids reads during commits. The cache must match the store. Null if
-    /// the partition uses a shared log, because the cache would then contain changes that are not
-    /// stored yet.
+    /// Cache of value headers that avoids reads during commits. Null if the partition uses a shared
+    /// log. With a shared log, changes reach the store later, and the cache must not be ahead of the
+    /// store.
     /// </summary>
     public ValueHeaderCache? HeaderCache { get; set; }
 

@@ -4,14 +4,16 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Tracks the partition numbers that a store has issued. Numbers are never reused, even after a
-/// crash, because a deleted partition's data stays on disk until compaction.
+/// Tracks the partition numbers that a store has issued. A deleted partition's data stays on disk
+/// until compaction, so the store must not issue its number again, even after a crash.
 /// </summary>
 /// <param name="Last">
-/// Highest number of a deleted partition. Existing partitions store their own numbers.
+/// Highest number of a deleted partition. The numbers of existing partitions are stored with those
+/// partitions.
 /// </param>
 /// <param name="ReusedMax">
-/// Highest number that an earlier Waverless version may have issued twice. 0 if there is none.
+/// Highest number that may have been issued twice, or 0 if there is none. Only earlier Waverless
+/// versions reused numbers.
 /// </param>
 internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
 {
@@ -21,9 +23,9 @@ internal readonly record struct IssuedNumbers(uint Last, uint ReusedMax)
     /// Reads the record of issued partition numbers, or creates the record if it is missing.
     /// </summary>
     /// <remarks>
-    /// Earlier Waverless versions did not write the record. For their stores, it is derived from
-    /// the highest partition number in the files. If the store was part of a cluster, all its
-    /// numbers are marked as possibly reused.
+    /// Stores from earlier Waverless versions have no record. This method then derives the record
+    /// from the highest partition number in the files. If such a store was part of a cluster, all its
+    /// numbers count as possibly reused.
     /// </remarks>
     /// <param name="keyspace">The store.</param>
     /// <param name="highestInFiles">

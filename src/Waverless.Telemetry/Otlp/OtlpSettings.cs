@@ -59,8 +59,8 @@ internal sealed class OtlpSettings
         && (Has(Endpoint) || Has($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
 
     /// <summary>
-    /// Applies the signal-specific settings to an exporter. The OpenTelemetry library reads these
-    /// settings itself only when the exporters of all signals are configured together.
+    /// Applies the signal-specific settings to an exporter. The OpenTelemetry library ignores these
+    /// settings when each signal's exporter is configured separately.
     /// </summary>
     /// <param name="exporter">Exporter options that already contain the common settings.</param>
     /// <param name="signal">METRICS, TRACES or LOGS.</param>

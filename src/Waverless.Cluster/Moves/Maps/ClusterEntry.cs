@@ -56,8 +56,9 @@ internal sealed class ClusterEntry(
     }
 
     /// <summary>
-    /// Puts this node into service. If the node's store has lost data, sets <see cref="Loss"/>
-    /// instead. The node still enters service if the loss is accepted or the store is in memory.
+    /// Puts this node into service. If the node's store has lost data, the node stays out of service
+    /// and <see cref="Loss"/> is set. An accepted loss does not block the node, and neither does the
+    /// loss of an in-memory store.
     /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">

@@ -44,8 +44,8 @@ public sealed record FunctionManifest
     public ImmutableArray<KeyTrigger> Triggers { get; init; } = [];
 
     /// <summary>
-    /// Functions whose dead letters start the function. Empty for all functions of its app. Null if
-    /// dead letters do not start it.
+    /// Functions whose dead letters this function handles. An empty array means all functions of the
+    /// app. Null if this function handles no dead letters.
     /// </summary>
     public ImmutableArray<FunctionAddress>? DeadLettersOf { get; init; }
 

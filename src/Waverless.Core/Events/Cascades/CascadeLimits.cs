@@ -9,8 +9,8 @@ internal static class CascadeLimits
     public const int DepthMax = 10_000;
 
     /// <summary>
-    /// Maximum number of ended events whose ids a cascade keeps. The ids are used to ignore duplicate
-    /// reports that an event has ended.
+    /// Maximum number of event ids that a cascade remembers. The cascade remembers ended events, so
+    /// that it can ignore duplicate reports about them.
     /// </summary>
     public const int EndedMax = 65_536;
 

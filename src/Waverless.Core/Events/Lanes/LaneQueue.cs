@@ -21,8 +21,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     // Events that already hold their ordering key. They run first.
     private readonly Queue<PendingEvent> _next = new();
 
-    // Maps each ordering key that an event holds to the queue of events that wait for the key. The
-    // queue is null if no event waits.
+    // The ordering keys in use, each with its queue of waiting events. The queue is null if no event
+    // waits for the key.
     private readonly Dictionary<KvKey, PriorityQueue<PendingEvent, (ulong, int)>?> _held = [];
     private readonly int _blockedMax = Math.Max(1, memoryMax / 2);
     private readonly int _blockedOfKeyMax = Math.Max(1, memoryMax / 4);
@@ -346,8 +346,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // Several events in a batch can share an ordering key, and only the first one releases it.
-        // Iterate in reverse, so that the later events are reset before the key is released.
+        // If events in a batch share an ordering key, only the first event releases the key. Iterate
+        // in reverse, so that the other events no longer hold the key when it is released.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

@@ -70,8 +70,8 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>
-    /// Commits conditions and mutations together with the events that they trigger. If the commit is
-    /// small and likely to succeed, it also deletes previously completed events.
+    /// Commits conditions and mutations together with the events that they trigger. A commit that is
+    /// small and likely to succeed also deletes events that have completed earlier.
     /// </summary>
     /// <param name="app">App that the keys belong to.</param>
     /// <param name="home">
@@ -317,8 +317,8 @@ internal sealed class CommitPipeline(
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            // Skip system keys and deletions of expired keys. An expired key was checked when it was
-            // written, and the size limits may have changed since.
+            // System keys are exempt from these checks. So are deletions of expired keys: such a key
+            // was valid when it was written, but may exceed the current size limits.
             var isPlatforms = operation.Area == KeyArea.System || operation.Tag == CommitTag.Expire;
             if (!operation.Tag.HasArea() || isPlatforms)
             {

@@ -18,8 +18,8 @@ internal readonly ref struct EventMatcher(
 )
 {
     /// <summary>
-    /// Maximum number of mutations for which the matcher detects repeated keys by comparing each
-    /// key with all later ones. For larger commits, it uses a dictionary.
+    /// Maximum number of mutations for a linear search. In small commits, the matcher finds repeated
+    /// keys by scanning the later mutations. In larger commits, the matcher uses a dictionary.
     /// </summary>
     private const int LookAheadMax = 16;
 

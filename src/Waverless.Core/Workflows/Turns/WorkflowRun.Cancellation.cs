@@ -18,8 +18,8 @@ internal sealed partial class WorkflowRun
     private bool _isCancelRequested;
     private bool _isAbandoned;
 
-    // Steps that were cancelled. They throw their cancellation exception only after all running
-    // calls have ended. Null if no cancellation is pending.
+    // Cancelled steps whose exceptions are still pending. The exceptions are delayed while the
+    // workflow waits for running function calls. Null if no cancellation is pending.
     private List<OpenStep>? _stopped;
 
     public CancellationToken Cancellation => _cancellation.Token;
@@ -59,9 +59,9 @@ internal sealed partial class WorkflowRun
 
     /// <summary>Returns whether cancellation prevents a step of this kind from starting.</summary>
     /// <remarks>
-    /// The workflow does not await writes or markers (change and version items), so it could not
-    /// detect that they were skipped. Markers therefore always run. Writes run unless the
-    /// cancellation has abandoned the running calls.
+    /// Change and version markers always run. Writes also run, unless the cancellation has abandoned
+    /// the running calls. The workflow awaits neither markers nor writes, so it would not notice a
+    /// skipped one.
     /// </remarks>
     private bool IsStopped(HistoryKind kind) =>
         kind switch
@@ -88,8 +88,8 @@ internal sealed partial class WorkflowRun
     /// true if a marker was skipped.
     /// </summary>
     /// <remarks>
-    /// The marker is written when a workflow is cancelled while its code does not match its
-    /// history. It replaces the rest of the history.
+    /// If a workflow's code no longer matches its history, cancelling the workflow replaces the rest
+    /// of the history with this marker.
     /// </remarks>
     private bool TrySkipAbandoned()
     {
