@@ -34,14 +34,14 @@ internal static class HealthRoutes
             .AllowAnonymous();
 
     /// <summary>
-    /// Maps <c>/health</c> with a lower priority than the host's routes, but a higher priority than
-    /// the host's fallback routes.
+    /// Maps <c>/health</c> so that the host can override it. The host's own routes take precedence,
+    /// except for fallback routes.
     /// </summary>
     /// <remarks>
-    /// A constrained route parameter lets the host's literal routes take precedence. A high
-    /// <c>Order</c> does the same for routes with parameters. If
-    /// <see cref="WaverlessHttpOptions.OwnsRoot"/> is set, <c>Order</c> is 0, so that <c>/{app}</c>
-    /// does not handle <c>/health</c>.
+    /// The path is mapped as a constrained route parameter, so the host's literal routes win. A high
+    /// <c>Order</c> lets the host's routes with parameters win too. With
+    /// <see cref="WaverlessHttpOptions.OwnsRoot"/>, <c>Order</c> is 0 instead. Otherwise, the route
+    /// <c>/{app}</c> would capture <c>/health</c>.
     /// </remarks>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

@@ -42,8 +42,8 @@ internal sealed class ClusterCatalog(
     public NodeId Self => _self;
 
     /// <summary>
-    /// Whether this node is preparing an app version. A deployment that this node started can extend
-    /// its timeout until the preparation ends.
+    /// Whether this node is preparing an app version. A deployment started on this node checks this
+    /// flag, so that it can wait past its timeout for a slow preparation.
     /// </summary>
     public bool IsPreparing => _isPreparing;
 
@@ -55,8 +55,8 @@ internal sealed class ClusterCatalog(
     public IPackageDepot Depot => depot;
 
     /// <summary>
-    /// Returns whether the cluster may have a version of an app that this node does not run yet. This
-    /// is the case if the catalog is unavailable or the node could not activate the version.
+    /// Returns whether this node may be behind the cluster's version of an app. True if the catalog
+    /// is unavailable, or if this node has not activated the cluster's active version.
     /// </summary>
     public bool MayBePending(string app) =>
         !_isCurrent || (_active.TryGetValue(app, out var hash) && hash != depot.ActiveHash(app));

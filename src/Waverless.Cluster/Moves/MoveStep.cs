@@ -38,7 +38,7 @@ internal enum MoveStep
 
     /// <summary>
     /// The source node has deleted its copy of a moved partition. The partition's shard is still
-    /// marked on that node's disk as rejecting commits.
+    /// fenced on that node.
     /// </summary>
     Deleted,
 
@@ -75,8 +75,8 @@ internal enum MoveStep
     EventsRead,
 
     /// <summary>
-    /// The target node has deleted any record on its disk that made a shard reject commits. The node
-    /// does not serve the shard yet.
+    /// The target node has deleted the shard's fence from its disk, if there was one. The node does
+    /// not serve the shard yet.
     /// </summary>
     TargetUnfenced,
 

@@ -60,8 +60,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             tag,
             Describe(home, function, record, tag) with
             {
-                // A new job already has an error if its message exceeds the maximum cascade depth.
-                // The message then becomes a dead letter without running.
+                // LastError is set if the job's message exceeds the maximum cascade depth. Such a job
+                // fails without running, and its message becomes a dead letter.
                 State = record.LastError is null ? JobState.Waiting : JobState.Failed,
                 DueAt = dueMs == 0 ? null : Time(dueMs),
             }
@@ -235,8 +235,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
     /// <inheritdoc cref="Put(Commit, JobTag, Job)"/>
     public void Put(Commit commit, string key, Job job)
     {
-        // A job that was cancelled before it started still has a queued message. The job's status
-        // must not expire before that message is due.
+        // A job that was cancelled before it started is not over yet, because its message is still
+        // queued. Keep the job's status at least until that message is due.
         var isOver = job.HasEnded && job.StartedAt is not null;
         var kept = isOver || job.State == JobState.Failed ? retention : JobLimits.ActiveRetention;
         var wait = (job.DueAt ?? default).ToUnixTimeMilliseconds() - NowMs;

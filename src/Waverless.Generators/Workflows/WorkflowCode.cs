@@ -96,8 +96,8 @@ internal sealed class WorkflowCode
 
     /// <summary>
     /// Returns the name of a function's workflow context, or null if the function has none. The
-    /// context is normally a parameter. A lambda or local function can also use a captured context,
-    /// for example by calling <c>Step</c>.
+    /// context is normally a parameter. A lambda or local function can also capture it. The name then
+    /// comes from a call on the context: <c>flow.Step(...)</c> gives <c>flow</c>.
     /// </summary>
     private string? ContextNameOf(ISymbol function)
     {
@@ -181,10 +181,13 @@ internal sealed class WorkflowCode
     }
 
     /// <summary>
-    /// Classifies a delegate by its use. A delegate passed to <c>Step</c> is step code. Any other
-    /// delegate is linked in the call graph to its caller or to its local variable. A delegate with
-    /// an unknown caller, such as one stored in a field, is ignored.
+    /// Records how a delegate is used. A delegate passed to <c>Step</c> is step code. Any other
+    /// delegate is added to the call graph if its caller is known.
     /// </summary>
+    /// <remarks>
+    /// A local variable that holds the delegate counts as its caller. A delegate stored in a field
+    /// has no known caller, so it is ignored.
+    /// </remarks>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {
         var use = value

@@ -20,9 +20,8 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     public const int TextCharsMax = 4_096;
 
     /// <summary>
-    /// Log category that this provider ignores. The web server logs two entries per HTTP request in
-    /// this category. If any provider enables the category, the server also creates an activity for
-    /// each request.
+    /// The web server's request log category, which this provider ignores to keep requests cheap.
+    /// Enabling the category would cost two log entries and one activity per HTTP request.
     /// </summary>
     private const string Requests = "Microsoft.AspNetCore.Hosting.Diagnostics";
 

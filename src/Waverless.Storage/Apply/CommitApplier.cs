@@ -286,9 +286,9 @@ internal sealed class CommitApplier
 
     /// <summary>Deletes an expired key and its entry in the deadline list.</summary>
     /// <remarks>
-    /// If the key was rewritten after the revision in <paramref name="o"/>, the key is kept. Its entry
-    /// in the list is kept too if the new value has the same deadline. If the revision is 0, only the
-    /// entry is deleted.
+    /// <paramref name="o"/> contains the revision that expired. If the key has been rewritten since,
+    /// the key is kept. If the new value also has the same deadline, it still needs the entry, so the
+    /// entry is kept too. Revision 0 means that only the entry is deleted.
     /// </remarks>
     private void Expire(in CommitOperation o)
     {

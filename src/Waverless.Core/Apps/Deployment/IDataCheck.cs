@@ -1,8 +1,8 @@
 namespace Waverless.Apps;
 
 /// <summary>
-/// Rejects app versions whose partition settings assign existing keys to another partition, where
-/// the app would not find them.
+/// Rejects an app version if its partition settings would make existing keys unreachable. The app
+/// would look for these keys in the wrong partition.
 /// </summary>
 internal interface IDataCheck
 {

@@ -1,8 +1,9 @@
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Checks that all functions of an app assign a key to the same partition. A partition rule is a key
-/// pattern that determines the partition of its keys. No key may match two different rules.
+/// Checks that the partition rules of an app do not overlap. A partition rule is a key pattern that
+/// determines the partition of its keys. If a key matched two different rules, functions could
+/// disagree about its partition.
 /// </summary>
 internal static class PartitionRules
 {

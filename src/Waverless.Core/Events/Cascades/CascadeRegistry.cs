@@ -71,8 +71,8 @@ internal sealed class CascadeRegistry(
     }
 
     /// <summary>
-    /// Returns whether a caller may be waiting for a cascade. Callers on other nodes are assumed to
-    /// be waiting, unless the cascade's id is 0.
+    /// Returns whether a caller may be waiting for a cascade. An id of 0 means that no caller waits.
+    /// A caller on another node is assumed to be still waiting.
     /// </summary>
     public bool IsAwaited(in CascadeRef cascade) => IsRemote(cascade) || Find(cascade) is not null;
 

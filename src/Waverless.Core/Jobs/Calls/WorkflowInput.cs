@@ -53,8 +53,8 @@ internal enum WorkflowInputKind
 /// <param name="Step">Number of the step that the message belongs to. 0 if there is none.</param>
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">
-/// Media type, status and headers if the message is a response. The <see cref="ReplyAddress"/> if
-/// the message starts a workflow. Null if there is no such data.
+/// Extra data, or null if there is none. A response stores its media type, status and headers here. A
+/// message that starts a workflow stores its <see cref="ReplyAddress"/>.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,

@@ -2,8 +2,9 @@ namespace Waverless.Kv;
 
 /// <summary>Tracks which keys may have blobs. Thread-safe.</summary>
 /// <remarks>
-/// Writing a tracked key starts a garbage collection of the partition's blobs. Unused blobs of
-/// untracked keys remain until the next collection, which runs at the latest when the node restarts.
+/// A write to such a key may leave a blob unused, so the write starts a garbage collection in the
+/// partition. Not every key with a blob is tracked. A blob of an untracked key waits for the next
+/// collection, which runs at the latest when the node restarts.
 /// </remarks>
 internal sealed class BlobOwners
 {

@@ -7,8 +7,8 @@ internal sealed record DeferredBounds
     public const long MessagesMaxDefault = 1_000_000;
 
     /// <summary>
-    /// Factor by which triggered functions can exceed the limits for timers and delayed messages.
-    /// Host code cannot exceed these limits.
+    /// Multiplies the limits for commits from functions. For example, if host code can create 1
+    /// million timers, functions can create 10 million.
     /// </summary>
     public const int ReserveFactor = 10;
 
