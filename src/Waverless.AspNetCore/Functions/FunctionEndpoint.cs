@@ -10,11 +10,12 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
-/// Handles HTTP requests that call functions. For a small request, it allocates only the request
-/// object, and completes synchronously unless it must wait for the function or the network.
+/// Handles HTTP requests that call functions. For a small request, the endpoint allocates only the
+/// request object. Such a request completes synchronously unless it must wait for the function or
+/// the network.
 /// </summary>
 /// <param name="node">The host's node.</param>
-/// <param name="direct">Forwards requests to servers of apps.</param>
+/// <param name="direct">Forwards requests to apps that run their own HTTP server.</param>
 /// <param name="restricted">
 /// Functions with their own authorization. Only their own endpoints may call them.
 /// </param>

@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Leases;
 
 /// <summary>
-/// Detects nodes that no longer renew their registration. The time is measured with this node's
-/// clock, so the clocks of the nodes may differ. Not thread-safe.
+/// Detects nodes that no longer renew their registration. Timeouts use only this node's clock, so
+/// the nodes do not need synchronized clocks. Not thread-safe.
 /// </summary>
 internal sealed class LostNodes
 {

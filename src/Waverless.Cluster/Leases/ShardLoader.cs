@@ -35,8 +35,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
 
     /// <summary>
-    /// Signals that the starting node has begun to load events. From then until the node is ready,
-    /// only the metadata shard can be loaded.
+    /// Signals that node startup has begun to load events. After this call, the loader postpones
+    /// all shards except the metadata shard until the node is ready.
     /// </summary>
     public void Started() => _hasStarted = true;
 
@@ -187,8 +187,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // The node's startup may have missed the events of these partitions. Wait until the node
-            // is ready, so that the code below can load these events.
+            // Startup is already loading events and may have missed these partitions. The code
+            // below loads their events only on a ready node, so wait for startup to finish.
             await parts.Ready;
         }
 

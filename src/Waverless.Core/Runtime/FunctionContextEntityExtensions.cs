@@ -7,9 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Runtime;
 
 /// <summary>
-/// Extension methods for entities. The function declares the type with <c>Reads</c> or
-/// <c>Writes</c>. In an atomic function, all changes commit together when it returns, and a query
-/// includes the function's own changes.
+/// Extension methods for entities. A function must declare each entity type with <c>Reads</c> or
+/// <c>Writes</c>. An atomic function commits all its changes together when it returns. Its queries
+/// already see those changes before the commit.
 /// </summary>
 public static class FunctionContextEntityExtensions
 {
@@ -70,12 +70,12 @@ public static class FunctionContextEntityExtensions
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="key">Key of the entity, for example <c>Booking.KeyOf(id)</c>.</param>
-    /// <param name="change">Returns the new state for the current one.</param>
+    /// <param name="change">Takes the current entity and returns the updated entity.</param>
     /// <param name="lifetime">
     /// Time after which the entity expires, measured in store time from the commit. At least 1 ms.
     /// Null if it does not expire.
     /// </param>
-    /// <exception cref="InvalidOperationException">The new state has another key.</exception>
+    /// <exception cref="InvalidOperationException">The update changes the key.</exception>
     /// <exception cref="InvocationRefusedException">
     /// The type is not declared with <c>Writes</c>, the entity is too large, or the store is full.
     /// </exception>

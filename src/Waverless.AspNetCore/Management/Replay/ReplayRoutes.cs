@@ -12,8 +12,8 @@ using Waverless.Views;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Routes to run invocations from the history again: a single one, optionally with another input or
-/// as a dry run, or all that match a filter.
+/// Routes that replay invocations from the history. A request replays either one invocation or all
+/// invocations that match a filter. A single replay can use a different input or be a dry run.
 /// </summary>
 internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
 {

@@ -10,8 +10,8 @@ internal sealed class ManifestContext(string app, ErrorList errors)
     public Scalars Scalars { get; } = new(errors);
 
     /// <summary>
-    /// The condition functions that the manifest refers to, each with the name of the referring
-    /// function. The references are validated after all functions have been read.
+    /// References to condition functions. <c>Name</c> is the condition, and <c>User</c> is the
+    /// function that uses it. The references are validated after all functions have been read.
     /// </summary>
     public List<(YamlScalar Name, string User)> Conditions { get; } = [];
 

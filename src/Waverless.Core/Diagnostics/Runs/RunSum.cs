@@ -3,8 +3,8 @@ using Waverless.Binary;
 namespace Waverless.Diagnostics.Runs;
 
 /// <summary>
-/// Adds up invocations of several periods, functions or nodes. Percentiles of the sum are as
-/// accurate as those of its parts. Not thread-safe.
+/// Merges the invocation statistics of several periods, functions or nodes. Merging does not reduce
+/// the accuracy of percentiles. Not thread-safe.
 /// </summary>
 internal sealed class RunSum
 {

@@ -62,8 +62,8 @@ internal sealed class DueQueue : IDisposable
         List<(FunctionLane Lane, PendingEvent Pending)> due = [];
         lock (_lock)
         {
-            // The timer does not depend on the wall clock. If the wall clock is now earlier than the
-            // expected firing time, the clock was set back.
+            // Check whether the wall clock was set back. The timer measures elapsed time, so the
+            // wall clock should have reached _firesMs by now.
             var nowMs = AdjustForClock(Math.Max(_seenMs, _firesMs));
             (_timerDueMs, _firesMs) = (long.MaxValue, long.MinValue);
             while (_waiting.TryPeek(out var item, out var dueMs) && dueMs <= nowMs)

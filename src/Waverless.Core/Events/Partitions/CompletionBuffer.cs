@@ -4,9 +4,9 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Buffers the completed events of one partition until their records are deleted. The partition's
-/// next commit deletes the records. If a lane runs out of events first, a separate commit deletes
-/// them.
+/// Buffers the completed events of one partition, so that the partition's next commit can delete
+/// their stored records. If a lane runs out of events before that commit, a separate commit deletes
+/// the records.
 /// </summary>
 internal sealed class CompletionBuffer(
     EventParts parts,
@@ -15,8 +15,8 @@ internal sealed class CompletionBuffer(
 )
 {
     /// <summary>
-    /// Number of buffered completions at which they are committed separately, without waiting for
-    /// the partition's next commit.
+    /// Number of buffered completions that triggers a flush. A flush commits the completions
+    /// without waiting for the partition's next commit.
     /// </summary>
     public const int FlushThreshold = 64;
 
@@ -109,8 +109,8 @@ internal sealed class CompletionBuffer(
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        // Save each lane's cursors: the positions at which later reads from disk start. A cursor does
-        // not move past the events that this commit completes, because the commit can still fail.
+        // Save each lane's cursors. A cursor marks where the next read from disk starts. This
+        // commit can still fail, so the cursors do not yet skip the events that it completes.
         foreach (var lane in cursors)
         {
             lane.AddCursors(commit);

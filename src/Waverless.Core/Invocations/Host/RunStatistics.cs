@@ -5,8 +5,8 @@ using Waverless.Diagnostics.Runs;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// In-memory statistics of this node's finished invocations, by function and time step. The next
-/// invocation, read or call to <see cref="Tick"/> closes an elapsed time step. Thread-safe.
+/// In-memory statistics of this node's finished invocations, by function and time step. An elapsed
+/// step is closed lazily: by the next invocation, the next read or <see cref="Tick"/>. Thread-safe.
 /// </summary>
 internal sealed class RunStatistics
 {
@@ -107,8 +107,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Returns the node's statistics since the given time as a time series. The filter can match
-    /// only the node's busiest functions, because only they have their own time series.
+    /// Returns the node's statistics since the given time as a time series. Only the busiest
+    /// functions have their own time series, so a function filter finds no data for the others.
     /// </summary>
     public List<RunStep> GetTimeSeries(
         long start,
@@ -198,8 +198,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Gives a function its own time series. If all time series are in use, the function must be at
-    /// least twice as busy as the least busy function that has one.
+    /// Gives a function its own time series. The number of series is limited. At the limit, the
+    /// function replaces the least busy function, but only if it is at least twice as busy.
     /// </summary>
     private void Rank(FunctionRuns runs)
     {

@@ -4,9 +4,9 @@ namespace Waverless.Kv;
 /// A storage engine that can announce a commit's events before the commit is durable.
 /// </summary>
 /// <remarks>
-/// A function may start early only if its sole effect is to commit to the same partition. Its
-/// commits then fail if the announced commit is lost. Other functions must wait until the announced
-/// commit is durable.
+/// A triggered function may start before the announced commit is durable, but only if its sole
+/// effect is to commit to the same partition. If the announced commit is lost, the function's
+/// commits fail too. All other functions must wait until the announced commit is durable.
 /// </remarks>
 internal interface IEarlyEvents
 {

@@ -9,8 +9,9 @@ internal interface IStoreTimes
     long NewestMs(PartitionId partition);
 
     /// <summary>
-    /// Finds the most recent sequence of commits with store times after <paramref name="momentMs"/>.
-    /// Returns null if there is none. This method scans the change log, so avoid calling it often.
+    /// Finds commits that were made while the clock was ahead, that is, with store times after
+    /// <paramref name="momentMs"/>. Returns the time range of the latest series of such commits, or
+    /// null if there are none. Scans the change log, so avoid frequent calls.
     /// </summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     FutureTimes? FindFutureTimes(PartitionId partition, long momentMs);

@@ -89,8 +89,9 @@ internal sealed class WorkflowRecords(string function, string id)
     }
 
     /// <summary>
-    /// Returns whether the stored history equals the history in this object. Comparing the last
-    /// record is sufficient, because every change appends an event id to the history.
+    /// Returns whether the stored history equals the history in this object. Compares only the end
+    /// of the history. Every change appends the id of the event that caused it, so different
+    /// histories have different ends.
     /// </summary>
     public async ValueTask<bool> AreStoredAsync(RecordReader store, CancellationToken ct) =>
         await store.ReadRecordAsync(KeyOf(_records.Count - 1), ct) is { } last
