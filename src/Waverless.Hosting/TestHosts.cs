@@ -29,8 +29,8 @@ internal static class TestHosts
     }
 
     /// <summary>
-    /// Returns whether the host was started by a test. A test whose factory uses Kestrel is
-    /// recognized by the loaded test library.
+    /// Returns whether a test started the host: the host uses the test server, or the ASP.NET Core
+    /// testing library is loaded. The second check detects tests that use Kestrel.
     /// </summary>
     private static bool IsTest(IServiceProvider services) =>
         (

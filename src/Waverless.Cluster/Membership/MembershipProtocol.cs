@@ -274,11 +274,11 @@ internal sealed class MembershipProtocol
         }
     }
 
-    /// <summary>
-    /// Raises this node's boot number if a ping expects a higher one. The higher number comes from an
-    /// earlier process of this node. That process must have ended, because the current process now
-    /// uses the same address.
-    /// </summary>
+    /// <summary>Raises this node's boot number if a ping expects a higher one.</summary>
+    /// <remarks>
+    /// Such a ping was meant for an earlier process of this node, which had a higher boot number. The
+    /// ping reached the current process at the same address, so the earlier process has ended.
+    /// </remarks>
     private void RaiseBootIfEnded(ulong boot)
     {
         if (boot > _self.Record.Boot)

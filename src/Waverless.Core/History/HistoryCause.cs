@@ -13,8 +13,8 @@ internal readonly record struct HistoryCause
     public string? Method { get; init; }
 
     /// <summary>
-    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. Includes the query
-    /// string if the history stores inputs, unless the query string is the payload.
+    /// Path of the HTTP request, in the format of <see cref="RecordedTarget"/>. The query string is
+    /// included only if the history stores inputs and the query string is not the payload.
     /// </summary>
     public string? Path { get; init; }
 

@@ -6,10 +6,10 @@ using Waverless.Views;
 namespace Waverless.Hosting.Views;
 
 /// <summary>
-/// Pauses or resumes the triggers of a node, or waits until the node has applied a change that was
-/// made for the whole cluster. Only other nodes can request this view, because it changes the node.
-/// Repeating a request has no further effect.
+/// Pauses or resumes a node's triggers, or waits until the node has applied a cluster-wide pause or
+/// resume command. Repeating a request has no further effect.
 /// </summary>
+/// <remarks>This view changes the node's state, so only other nodes can request it.</remarks>
 internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
 {
     public const string ViewName = "triggers/change";

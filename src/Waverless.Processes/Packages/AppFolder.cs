@@ -10,8 +10,8 @@ namespace Waverless.Processes.Packages;
 internal sealed class AppFolder(string root)
 {
     /// <summary>
-    /// Name prefix of the folders with files that speed up process starts. These folders are next to
-    /// an app's version folders.
+    /// Name prefix of an app's start folders, which are next to its version folders. The files in a
+    /// start folder speed up process starts.
     /// </summary>
     public const string StartsPrefix = "starts-";
 

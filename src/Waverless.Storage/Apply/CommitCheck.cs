@@ -32,8 +32,9 @@ internal sealed class CommitCheck(
     public DeferredCounts? DeferredMax { get; private set; }
 
     /// <summary>
-    /// Whether the limits in <see cref="DeferredMax"/> reserve disk space. If true, a commit that
-    /// exceeds the limits is rejected as if the disk were full.
+    /// Whether the limits in <see cref="DeferredMax"/> include the capacity reserved for triggered
+    /// functions. If true, a commit that exceeds the limits is rejected as <c>StorageFull</c> instead
+    /// of <c>Overloaded</c>.
     /// </summary>
     public bool IsReserve { get; private set; }
 

@@ -337,8 +337,9 @@ internal sealed class Link
         );
 
     /// <summary>
-    /// Returns the first request channel that is not full. This choice batches small messages on one
-    /// channel and keeps them from waiting behind large messages.
+    /// Returns the first request channel that is not full. Small messages therefore share one
+    /// channel, where they can be batched. They move to another channel when a large message fills
+    /// the first.
     /// </summary>
     private RequestLane SelectLane()
     {

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Waverless.Wasm.Instances;
 
 /// <summary>
-/// A growing buffer with a maximum size that is reused across invocations. Between invocations, it
-/// keeps its memory only if the capacity is at most <see cref="BytesKept"/>.
+/// A buffer that grows up to a maximum size. Invocations reuse the buffer. Between invocations, the
+/// buffer keeps its memory only if the capacity is at most <see cref="BytesKept"/>.
 /// </summary>
 /// <param name="bytesMax">Maximum number of bytes.</param>
 /// <param name="refuse">Creates the exception that is thrown if the maximum is exceeded.</param>

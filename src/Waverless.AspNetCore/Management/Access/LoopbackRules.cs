@@ -100,8 +100,9 @@ internal static class LoopbackRules
         );
 
     /// <summary>
-    /// Returns whether the request was made on this machine. Returns false for a request through a
-    /// local proxy, which has a forwarding header or a public host name in its Host header.
+    /// Returns whether the request was made on this machine. A request through a local proxy does not
+    /// count as local. A forwarding header or a public name in the Host header indicates such a
+    /// proxy.
     /// </summary>
     public static bool IsLocal(HttpRequest request) =>
         IsLoopbackHost(request.Host.Host) && IsDirect(request);

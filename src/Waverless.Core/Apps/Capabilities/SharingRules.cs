@@ -16,11 +16,11 @@ internal static class SharingRules
     public static ImmutableArray<AppShare> Shares(AppManifest? owner, string user) =>
         owner is null ? [] : [.. owner.Shares.Where(share => share.App == user)];
 
-    /// <summary>
-    /// Rejects an app that requests another deployed app's keys if those keys are not shared. Access
-    /// is checked again on each use of a key, so later changes to the other app do not undeploy this
-    /// app.
-    /// </summary>
+    /// <summary>Rejects an app that requests keys that another deployed app does not share.</summary>
+    /// <remarks>
+    /// If the other app stops sharing the keys later, this app stays deployed. That is safe, because
+    /// access is checked again on each use of a key.
+    /// </remarks>
     /// <exception cref="AppRejectedException">
     /// Requested keys are not shared. The exception gives a reason for each pattern.
     /// </exception>

@@ -49,8 +49,8 @@ internal sealed class PartitionInbox : IDisposable
     public bool IsIdle => _lanes.Values.All(lane => lane.IsIdle);
 
     /// <summary>
-    /// First revision whose events are added to the backlog count at commit time. Older events, such
-    /// as those from before a restart, are counted when they are loaded into memory.
+    /// Revision from which the backlog counts events as they are committed. Older events, such as
+    /// those from before a restart, are counted when they are loaded into memory.
     /// </summary>
     public ulong FirstLiveRevision => Volatile.Read(ref _firstLiveRevision);
 
@@ -79,8 +79,9 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Reports a commit that contains events. Only the first call has an effect: it sets
-    /// <see cref="FirstLiveRevision"/>. Calls for the same partition never overlap.
+    /// Called for each commit that contains events. The first call sets
+    /// <see cref="FirstLiveRevision"/>, and later calls do nothing. Calls for the same partition
+    /// never overlap.
     /// </summary>
     public void MarkLive(ulong revision)
     {
@@ -222,9 +223,9 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Starts committing the pending event completions. If the store syncs commits to disk, first
-    /// waits briefly so that another commit can include the completions. Running events do not
-    /// extend the wait.
+    /// Starts committing the pending event completions. If the store syncs commits to disk, the flush
+    /// is delayed briefly so that another commit can include the completions. The flush does not wait
+    /// for events that are still running.
     /// </summary>
     public void StartFlush()
     {

@@ -14,11 +14,11 @@ internal struct HostTraffic
 
     public long BytesWritten { get; private set; }
 
-    /// <summary>Records the read of a value.</summary>
+    /// <summary>Records that the invocation read a value.</summary>
     /// <param name="bytes">Length of the value.</param>
     /// <param name="mayTravel">
-    /// Whether the value can be sent to another node along with the triggering event. Such a read
-    /// does not count as a round trip if it is the invocation's first store access.
+    /// Whether the triggering event can carry the value to another node. If true, and the read is the
+    /// invocation's first store access, no round trip is counted.
     /// </param>
     public void RecordRead(int bytes, bool mayTravel)
     {

@@ -10,17 +10,17 @@ internal static class SharedWrites
 {
     private const string Qualifier = "@";
 
-    /// <summary>
-    /// Converts writes to another app's shared keys into a commit for that app. Returns null on
-    /// success. Returns a rejection if the keys span several partitions, or if the batch also has
-    /// operations for the function's own app.
-    /// </summary>
+    /// <summary>Converts writes to another app's shared keys into a commit for that app.</summary>
     /// <param name="commits">The commit pipeline, which determines partitions.</param>
     /// <param name="writer">App of the function.</param>
     /// <param name="batch">Batch with the messages and timers of the function.</param>
     /// <param name="commit">Operations of the batch. At least one has a key of another app.</param>
-    /// <param name="local">Commit with the keys as they are named in the other app.</param>
-    /// <param name="app">Name of the other app.</param>
+    /// <param name="local">Receives the new commit, which uses the other app's own key names.</param>
+    /// <param name="app">Receives the name of the other app.</param>
+    /// <returns>
+    /// Null on success. A rejection if the keys span several partitions, or if the batch also has
+    /// operations for the function's own app.
+    /// </returns>
     public static CommitResult? Localize(
         CommitPipeline commits,
         string writer,

@@ -6,10 +6,10 @@ using Waverless.Scheduling.Characters;
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
-/// Keeps apps warm according to their demand, and warms apps that running functions are likely to
-/// trigger. <see cref="Update"/> must not run twice at the same time. Instances are started in the
-/// background on the node's scheduler.
+/// Keeps apps warm according to their demand. Also warms an app in advance if a running function is
+/// likely to trigger it. Instances start in the background on the node's scheduler.
 /// </summary>
+/// <remarks>Calls to <see cref="Update"/> must not overlap.</remarks>
 internal sealed class WarmKeeper(
     AppCatalog catalog,
     FunctionStatisticsTable characters,
@@ -185,8 +185,8 @@ internal sealed class WarmKeeper(
 internal static class WarmPlan
 {
     /// <summary>
-    /// Returns the number of instances that a mean concurrency needs: the mean plus one standard
-    /// deviation, and at least 1. The concurrency is assumed to follow a Poisson distribution.
+    /// Returns how many instances an app needs, given its mean concurrency. The result is the mean
+    /// plus one standard deviation, and at least 1. The method assumes a Poisson distribution.
     /// </summary>
     public static int InstancesOf(double concurrency)
     {

@@ -35,18 +35,20 @@ internal sealed partial class WorkflowRun(
     private string? _compensationCause;
     private long _undoneFromBytes;
 
-    // Bounds of the Undone range. _lastBegun is the number of the most recently started step.
-    // _firstUndone is the value of _lastBegun when the first compensation was added.
+    // Compensations undo the steps from _firstUndone to _lastBegun. _lastBegun is the step that
+    // started last. _firstUndone is the step that started last before the first compensation was
+    // added.
     private long _lastBegun;
     private long? _firstUndone;
 
     /// <summary>Range of steps that the compensations undo. Null if no compensation has started.</summary>
     public StepRange? Undone { get; private set; }
 
-    /// <summary>
-    /// Earliest timestamp for new steps, in Unix milliseconds. New steps normally get the time of the
-    /// workflow's last input, which can be days old when a failed workflow is retried.
-    /// </summary>
+    /// <summary>Lower bound for the timestamps of new steps, in Unix milliseconds.</summary>
+    /// <remarks>
+    /// A new step normally gets the time of the workflow's last input. When a failed workflow is
+    /// retried, that input can be days old. The retry therefore sets this bound to the current time.
+    /// </remarks>
     public long EarliestMs { get; set; }
 
     /// <summary>Steps and inputs so far.</summary>
@@ -328,8 +330,8 @@ internal sealed partial class WorkflowRun(
                 End(step, null);
                 break;
             case HistoryKind.Failed when _stopped is not null:
-                // A cancellation is pending, so the step is treated as cancelled. Its error usually comes
-                // from a child workflow that was cancelled too.
+                // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
+                // usually failed because its child workflow was cancelled too.
                 _open.Remove(step.Number);
                 _stopped.Add(step);
                 break;
@@ -409,11 +411,12 @@ internal sealed partial class WorkflowRun(
             ? failure.Message
             : $"{failure.GetType().Name}: {failure.Message}";
 
-    /// <summary>
-    /// Returns the newest step that is waiting for the named event, because the workflow may have
-    /// abandoned older steps with <c>Task.WhenAny</c>. If several steps began together, returns the
-    /// first.
-    /// </summary>
+    /// <summary>Returns the newest step that is waiting for the named event.</summary>
+    /// <remarks>
+    /// The newest step wins because the workflow may have abandoned older steps with
+    /// <c>Task.WhenAny</c>. Steps that began with no input between them count as equally new. Among
+    /// those steps, the first one wins.
+    /// </remarks>
     private OpenStep? FindWaitingStep(string name) =>
         _open
             .Values.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)

@@ -77,9 +77,13 @@ internal static class WebPayload
     }
 
     /// <summary>
-    /// Returns the argument for a <c>string</c> parameter. Uses the HTTP query parameter
-    /// <paramref name="name"/> if present, otherwise the payload as text. A JSON string is decoded if
-    /// the payload is marked as JSON. For a request without a body, the payload is the query string.
+    /// Returns the argument for a <c>string</c> parameter. The first matching rule applies:
+    /// <list type="number">
+    /// <item>If the HTTP request has the query parameter <paramref name="name"/>, returns its value.</item>
+    /// <item>If the payload is marked as JSON and is a JSON string, returns the decoded string.</item>
+    /// <item>Otherwise, returns the payload as text.</item>
+    /// </list>
+    /// For a request without a body, the payload is the query string.
     /// </summary>
     /// <exception cref="InvocationRefusedException">
     /// The payload is not valid text in the charset of the request.
