@@ -27,8 +27,7 @@ internal static class DoctorCommand
 
     private static readonly Option<string?> Bundle = new("--bundle")
     {
-        Description =
-            "Also writes a zip archive for support requests, without secrets or payloads",
+        Description = "Also writes a zip archive for support requests, without secrets or payloads",
         HelpName = "FILE",
     };
 
