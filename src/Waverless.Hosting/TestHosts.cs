@@ -1,9 +1,8 @@
 namespace Waverless.Hosting;
 
 /// <summary>
-/// Detects hosts that a test starts, for example with <c>WebApplicationFactory</c>. Test hosts can
-/// run at the same time as each other and as the developer's own host, so they cannot share its
-/// data folder.
+/// Detects hosts that a test starts, for example with <c>WebApplicationFactory</c>. Several test
+/// hosts and the developer's own host can run at the same time, so they cannot share one data folder.
 /// </summary>
 internal static class TestHosts
 {

@@ -206,8 +206,8 @@ internal sealed class ClusterMoves
         }
         catch (OperationCanceledException)
         {
-            // This node is stopping and has not recorded that it left. Another node that waits for this
-            // node to leave can write the record instead, once this node is down and has no shards.
+            // This node stopped before it could mark itself as left. If it has no shards, a node that
+            // waits in LeaveAsync marks it as left instead.
         }
     }
 }

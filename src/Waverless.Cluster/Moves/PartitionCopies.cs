@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Moves;
 
 /// <summary>
-/// Checks whether this node can delete its copy of a partition that another node owns. A copy can
-/// be deleted only after the owner has confirmed that it has all data of the copy. Thread-safe.
+/// Checks whether this node can delete its copy of a partition that another node owns. The owner must
+/// first confirm that it has all of the copy's data. Thread-safe.
 /// </summary>
 internal sealed class PartitionCopies(MoveParts parts)
 {
@@ -92,8 +92,8 @@ internal sealed class PartitionCopies(MoveParts parts)
 
     /// <summary>
     /// Returns whether two copies of a partition have the same <see cref="Kv.Revision.Incarnation"/>.
-    /// Restoring this node from a backup changes the incarnation of its copy. The incarnation from
-    /// before the restore therefore matches too.
+    /// A restore from a backup gives this node's copy a new incarnation, but the owner may still have
+    /// the old one. The method therefore also accepts the old incarnation.
     /// </summary>
     private bool IsSame(uint theirs, uint own) =>
         theirs == 0

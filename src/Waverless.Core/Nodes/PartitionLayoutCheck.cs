@@ -64,8 +64,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Runs <paramref name="deploy"/>, which deploys the node's initial apps. Until it completes,
-    /// only this node's own data is checked.
+    /// Runs <paramref name="deploy"/>, which deploys the node's initial apps. During this deployment,
+    /// the layout check reads only this node's own data.
     /// </summary>
     public async Task StartAsync(Func<Task> deploy)
     {
@@ -126,8 +126,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     }
 
     /// <summary>
-    /// Returns the partition layout of the data that the store holds for an app that is not deployed.
-    /// Null if the layout is unknown.
+    /// Returns the partition layout of an app's stored data, or null if the layout is unknown. Used
+    /// when the app is not currently deployed.
     /// </summary>
     private PartitionLayout? FindStoredLayout(string app, PartitionLayout after) =>
         parts.Layouts.Find(app)

@@ -226,8 +226,8 @@ internal static class JsonPayload
 {
     public static Argument Read(IParameterSymbol parameter, JsonTypes json)
     {
-        // For a parameter of a nullable value type, the JSON context only has to contain the
-        // underlying type. An empty payload is read as null.
+        // For an int? parameter, for example, the JSON context only has to contain int. The parameter
+        // can still be null, because OrElse handles an empty payload without reading JSON.
         var type = json.Contains(parameter.Type)
             ? parameter.Type
             : ParameterShape.Underlying(parameter.Type)!;

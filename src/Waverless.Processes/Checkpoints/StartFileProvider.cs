@@ -13,8 +13,8 @@ namespace Waverless.Processes.Checkpoints;
 internal sealed class StartFileProvider : IAsyncDisposable
 {
     /// <summary>
-    /// Interval between checks whether a process has completed a call. Also the initial delay between
-    /// attempts to download the cache files from another node.
+    /// How often the provider checks whether a process has completed a call. Also the initial delay
+    /// between attempts to download the cache files from another node.
     /// </summary>
     private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
 
@@ -137,8 +137,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
     {
         for (var pause = _checkInterval; ; pause = pause < _maxRetryDelay ? pause * 2 : pause)
         {
-            // Check _recorded before the download, so that one last download is attempted before this
-            // node creates the files itself.
+            // Read _recorded before the download. If the recording ends during the download, the loop
+            // then tries one more download before this node creates the files itself.
             var canMake = _recorded.Task.IsCompleted;
             if (_hasFiles = await _exchange.TryFetchAsync(_files, ct))
             {

@@ -32,9 +32,9 @@ internal sealed partial class Partition
         how.IncludesUnconfirmed ? null : Queue?.OpenConfirmed();
 
     /// <summary>
-    /// Opens a snapshot that hides events until the shared log has confirmed them. Returns null if
-    /// the read can use the newest state instead. <c>Ready</c> events always use the newest state,
-    /// because they may be read before they are confirmed.
+    /// Opens a snapshot that contains only the events that the shared log has confirmed. Returns null
+    /// if the read can use the newest state instead. Always returns null for <c>Ready</c> events,
+    /// because readers are allowed to see them before the confirmation.
     /// </summary>
     /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
     public IKeyspaceView? OpenConfirmed(EventState state) =>

@@ -16,14 +16,13 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     public ulong AppHash { get; } = FrozenHash.Of(Function.App);
 
     /// <summary>
-    /// Whether an event contains the key's value from the time when the event was created
-    /// (<c>value: at_event</c>).
+    /// Whether each event stores the key's value when the event is created (<c>value: at_event</c>).
     /// </summary>
     public bool ValueAtEvent { get; init; }
 
     /// <summary>
-    /// Key patterns that the watched app has shared with the function's app. A default array if the
-    /// trigger watches the keys of the function's own app.
+    /// Key patterns that the watched app has shared with the function's app. If the trigger watches
+    /// the function's own app, the array is uninitialized (<c>IsDefault</c> is true).
     /// </summary>
     public ImmutableArray<AppShare> Shares { get; init; }
 

@@ -50,8 +50,8 @@ internal sealed class StreamPair
         );
 
     /// <summary>
-    /// Ends the stream because one of its nodes stops. The other node is notified, unless
-    /// <paramref name="silently"/> is true. In that case, its end of the stream times out.
+    /// Ends the stream because one of its nodes stops. If <paramref name="silently"/> is true, the
+    /// other node is not notified and sees the stream time out.
     /// </summary>
     public void Close(MemoryStreams whose, bool silently)
     {

@@ -12,8 +12,8 @@ namespace Waverless.Scheduling.Characters;
 internal sealed class FunctionProfile(ulong hash, ulong app)
 {
     /// <summary>
-    /// Maximum number of functions that are tracked as being triggered by one function. Additional
-    /// functions are ignored.
+    /// Maximum number of edges per function. An edge means that the function triggers another
+    /// function. Further edges are ignored.
     /// </summary>
     public const int EdgesMax = 16;
 

@@ -86,8 +86,9 @@ internal static class CallResponse
         caller is { } by ? $" to '{by}'" : "";
 
     // Maps the status of a failed callee to the status of its caller. Temporary failures, such as
-    // overload and timeouts, keep their status so that the request can be retried. All others become
-    // Failed. Otherwise, "function not found" would suggest that the caller does not exist.
+    // overload and timeouts, keep their status so that the request can be retried. All other failures
+    // become Failed, because their status could mislead. For example, "function not found" would
+    // suggest that the caller does not exist.
     private static InvocationStatus StatusOfCaller(InvocationStatus callee) =>
         callee
             is InvocationStatus.QueueFull
