@@ -92,8 +92,8 @@ internal sealed class ShardMove(
     {
         parts.Peers.Post(to, ClusterMessages.ImportAbort, new ImportAbort { Move = id });
 
-        // The move may have paused the shards' events. Only reopening a shard resumes its events, and
-        // ShardKeeper reopens only closed shards. Therefore, close the shards now.
+        // Close the shards so that ShardKeeper reopens them. The move may have paused the shards'
+        // events, and only reopening resumes those events.
         Close();
     }
 
@@ -300,8 +300,9 @@ internal sealed class ShardMove(
 
         if (member is { Entry.State: not MemberEntry.Types.State.InService })
         {
-            // Update the local placement map before failing. An earlier attempt of this move may have
-            // succeeded, and the leaving target may already have passed the shards on to other nodes.
+            // The target is leaving, so the move fails. However, an earlier attempt may have
+            // succeeded, and the target may have passed the shards on since then. Update the local
+            // placement map first, so that this node knows who owns the shards now.
             parts.Homes.TryUpdate(map);
             throw new MoveFailedException($"node {to} started leaving the cluster during the move");
         }

@@ -18,8 +18,8 @@ internal sealed class StartFolder(string path)
     public string Classes => System.IO.Path.Combine(path, "classes");
 
     /// <summary>
-    /// Folder for the compile cache of Node.js. It also stores a Python app's bytecode from the time
-    /// the node stops until the app is loaded again.
+    /// Folder for the compile cache of Node.js. A Python app's bytecode is also moved here when the
+    /// node stops, and is moved back when the app is loaded again.
     /// </summary>
     public string Compiled => System.IO.Path.Combine(path, "compiled");
 

@@ -74,8 +74,8 @@ internal sealed class TestClock(DateTimeOffset start, NodeActivity activity) : T
     }
 
     /// <summary>
-    /// Moves the clock forward. Each periodic timer of the node that is due fires once, even if several
-    /// periods have passed.
+    /// Moves the clock forward and fires the node's periodic timers that are due. Each timer fires
+    /// once, even if several periods have passed.
     /// </summary>
     public void MoveTo(DateTimeOffset time)
     {

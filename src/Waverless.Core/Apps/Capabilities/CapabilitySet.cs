@@ -177,8 +177,8 @@ internal sealed class CapabilitySet
     }
 
     /// <summary>
-    /// Returns a hint about which characters <c>{}</c> matches, if the key starts with the literal prefix
-    /// of a declared pattern.
+    /// Returns a hint that lists the characters that <c>{}</c> matches. The hint is empty unless a
+    /// declared pattern has a placeholder and the key starts with that pattern's literal prefix.
     /// </summary>
     private string Hint(ReadOnlySpan<byte> app, ReadOnlySpan<byte> key)
     {

@@ -4,8 +4,9 @@ namespace Waverless.Apps;
 internal readonly record struct PatternToken(PatternTokenKind Kind, byte[] Literal)
 {
     /// <summary>
-    /// Number of ASCII letters, digits and hyphens at the start of <see cref="Literal"/>. The
-    /// placeholder <c>{}</c> matches the same characters.
+    /// Number of characters at the start of <see cref="Literal"/> that the placeholder <c>{}</c>
+    /// could also match: ASCII letters, digits and hyphens. For example, the number is 2 for
+    /// <c>v1_log</c>.
     /// </summary>
     public int SegmentPrefixLength { get; } = CountSegmentPrefix(Literal);
 

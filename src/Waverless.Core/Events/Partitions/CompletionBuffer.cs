@@ -109,8 +109,8 @@ internal sealed class CompletionBuffer(
             commit.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        // Save each lane's cursors. A cursor marks where the next read from disk starts. This
-        // commit can still fail, so the cursors do not yet skip the events that it completes.
+        // Save each lane's cursors. A cursor marks where later reads from disk can start. The cursors
+        // do not skip the events completed above, because this commit can still fail.
         foreach (var lane in cursors)
         {
             lane.AddCursors(commit);

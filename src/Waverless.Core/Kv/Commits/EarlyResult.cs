@@ -5,8 +5,8 @@ namespace Waverless.Kv;
 /// <see cref="IEarlyEvents"/>.
 /// </summary>
 /// <remarks>
-/// A function may use an early result only if it has no side effects except commits to the same
-/// partition. If the first commit is lost, the later commits fail too.
+/// A function may use an early result only if its sole side effects are commits to the same
+/// partition. This is safe because, if the commit is lost, the function's later commits fail too.
 /// </remarks>
 internal sealed class EarlyResult
 {
