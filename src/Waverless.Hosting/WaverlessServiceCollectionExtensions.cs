@@ -199,8 +199,8 @@ public static class WaverlessServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Registers an <see cref="ILogger{T}"/> for each of several platform types. These loggers write
-    /// to the node's own log even if the host has cleared its log providers.
+    /// Registers the platform's <see cref="ILogger{T}"/> services. These loggers write to the node's
+    /// own log even if the host has cleared its log providers.
     /// </summary>
     private static void AddLoggers(IServiceCollection services)
     {

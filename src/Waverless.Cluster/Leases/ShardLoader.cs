@@ -35,8 +35,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
 
     /// <summary>
-    /// Signals that node startup has begun to load events. After this call, the loader postpones
-    /// all shards except the metadata shard until the node is ready.
+    /// Signals that node startup has begun to load events. From now until the node is ready, only the
+    /// metadata shard may start to load.
     /// </summary>
     public void Started() => _hasStarted = true;
 
@@ -187,8 +187,9 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // Startup is already loading events and may have missed these partitions. The code
-            // below loads their events only on a ready node, so wait for startup to finish.
+            // Wait until the node is ready, so that the code below loads the events of these
+            // partitions. Node startup also loads events, but it has already begun and may have
+            // missed these partitions.
             await parts.Ready;
         }
 

@@ -45,8 +45,8 @@ internal sealed record MembershipOptions
     public int GossipFanOut { get; init; } = 3;
 
     /// <summary>
-    /// Factor for the number of times that an update is sent. The number is this factor times
-    /// log10(nodes + 1), with the logarithm rounded up.
+    /// Controls how many times an update is sent: <c>RetransmitFactor * ceil(log10(nodes + 1))</c>.
+    /// For example, a factor of 4 in a cluster of 20 nodes sends each update 8 times.
     /// </summary>
     public int RetransmitFactor { get; init; } = 4;
 

@@ -53,9 +53,9 @@ public static class JoinClient
                     EnabledSslProtocols = SslProtocols.Tls13,
                     ApplicationProtocols = [JoinMessages.Protocol],
                     // Accept any server certificate for now, because the cluster's certificate
-                    // authority is not known yet. This is safe for two reasons. The request's proof
-                    // is bound to this certificate, so it cannot be relayed. Check() later verifies
-                    // that the token's cluster signed the certificate.
+                    // authority is not known yet. Check() later verifies that the token's cluster
+                    // signed the certificate. A fake server cannot relay the request, because the
+                    // request's proof is bound to the server's certificate.
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                         (server = certificate?.GetRawCertData() ?? []).Length > 0,
                 },

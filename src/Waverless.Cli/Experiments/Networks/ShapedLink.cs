@@ -10,8 +10,8 @@ namespace Waverless.Cli.Experiments.Networks;
 internal sealed class ShapedLink(NetworkLimits limits, TimeProvider time)
 {
     /// <summary>
-    /// Maximum number of chunks of one connection that have not been delivered. At this number,
-    /// the link stops reading from the connection.
+    /// Maximum number of undelivered chunks per connection. The link stops reading from a connection
+    /// that has reached this limit.
     /// </summary>
     public const int MaxChunks = 1_024;
 

@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace Waverless.Apps;
 
 /// <summary>
-/// Maps the Windows names of time zones to their IANA names. .NET can only convert them if ICU is
-/// installed, which small container images omit.
+/// Maps Windows time zone names to IANA names. .NET needs the ICU library for this conversion, and
+/// small container images do not include ICU.
 /// </summary>
 internal static class WindowsZones
 {

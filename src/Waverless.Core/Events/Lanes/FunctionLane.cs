@@ -7,8 +7,8 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Runs the events of one function in one partition. Events with the same ordering key run in order,
-/// and other events run in parallel. Each runnable event starts a processing loop (a drain) on the
-/// <see cref="LaneDispatcher"/>, up to <see cref="DrainsMax"/>. A loop runs until no event is left.
+/// and other events run in parallel. Up to <see cref="DrainsMax"/> processing loops (drains) run on
+/// the <see cref="LaneDispatcher"/>. Each loop runs until no event is left.
 /// </summary>
 internal sealed class FunctionLane : IDisposable
 {
@@ -22,9 +22,9 @@ internal sealed class FunctionLane : IDisposable
     private const int PollsMax = 100;
 
     /// <summary>
-    /// Idle time after which the lane starts a processing loop early, while the next event is still
-    /// being committed. After a shorter idle time, the worker threads are still awake, so an early
-    /// start gains nothing.
+    /// Minimum time that the lane must be idle before it starts a processing loop early. An early
+    /// start wakes a worker thread while the next event is still being committed. If the lane was
+    /// busy more recently, the threads are still awake.
     /// </summary>
     private static readonly TimeSpan IdleThreshold = TimeSpan.FromMilliseconds(0.5);
 
@@ -335,8 +335,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Requeues the events of a batch that share an ordering key, so that they run again in order.
-    /// Does not release the ordering key.
+    /// Requeues events from a batch, so that they run again in order. The events must all have the
+    /// same ordering key. This method does not release the key.
     /// </summary>
     /// <param name="first">
     /// Event that holds the ordering key and runs next. Null if another event holds the key.

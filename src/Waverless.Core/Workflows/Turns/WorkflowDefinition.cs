@@ -8,8 +8,8 @@ namespace Waverless.Workflows;
 internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 {
     /// <summary>
-    /// Maximum number of step names that are remembered as using SQL. When this number is exceeded,
-    /// all names are discarded.
+    /// Maximum size of the set that records which steps have used SQL. The set is cleared when it
+    /// exceeds this size.
     /// </summary>
     private const int SqlStepsMax = 1_000;
 
