@@ -3,9 +3,9 @@ using Waverless.Invocations;
 namespace Waverless.Functions;
 
 /// <summary>
-/// Marks a partial class as a typed client for a class of functions. The source generator adds a method
-/// for each function that HTTP requests or other functions can call, with the function's own parameters
-/// and return type.
+/// Marks a partial class as a typed client for a class of functions. The source generator adds one
+/// method per function that can be called over HTTP or by other functions. The method has the same
+/// parameters and return type as the function.
 /// </summary>
 /// <remarks>
 /// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host code

@@ -99,9 +99,9 @@ public sealed partial class FunctionContext
     public int Attempt => _call.Attempt;
 
     /// <summary>
-    /// Input of the function. This is the body of an HTTP request (or the raw query string if there
-    /// is no body), the payload from a calling function, the payload of a message, or the key that
-    /// started the invocation. The bytes are valid only until the invocation ends.
+    /// Input of the function. For an HTTP request, the input is the body, or the raw query string if
+    /// there is no body. For a call or a message, the input is the sender's payload. For a key
+    /// trigger, the input is the key. The bytes are valid only until the invocation ends.
     /// </summary>
     public Payload Payload { get; private set; }
 

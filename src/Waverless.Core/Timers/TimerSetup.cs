@@ -36,8 +36,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
     /// <summary>Called when another version of an app was deployed.</summary>
     public void OnDeployed(string app)
     {
-        // Skips apps without timers: an app is often called right after its deployment, and unnecessary work
-        // would delay that call.
+        // Skip apps without timers. The first call often follows right after a deployment, and an
+        // unnecessary timer setup would delay the call.
         if (_started && HasTimers(app))
         {
             parts.Tasks.Start(() => RetryAsync(app));
@@ -112,8 +112,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         if (!parts.IsServed(home))
         {
-            // The app's partition is not available yet, so the timers are set up later. Waiting for
-            // the partition would block the node's start while the cluster's metadata is unavailable.
+            // The app's partition is not available yet, so set up the timers later. Do not wait here:
+            // an outage of the cluster's metadata would then keep the node from starting.
             return false;
         }
 

@@ -47,11 +47,11 @@ internal sealed class ProcessSocket : IDisposable
     public string Path { get; }
 
     /// <summary>
-    /// Waits for the process. Clients that do not send the right secret are rejected and have no
-    /// other effect.
+    /// Waits for the process to connect. A client with the wrong secret is rejected, and the wait
+    /// continues.
     /// </summary>
     /// <exception cref="ProtocolException">
-    /// The process is not acceptable, for example because it lacks a function.
+    /// The process failed validation, for example because a function is missing.
     /// </exception>
     public async Task<ProcessConnection> AcceptAsync(CancellationToken ct)
     {

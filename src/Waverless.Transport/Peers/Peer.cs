@@ -30,8 +30,8 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
     public Link? Current => Volatile.Read(ref _link);
 
     /// <summary>
-    /// Returns the open link or connects. During the delay after a failed attempt, returns the
-    /// error of that attempt.
+    /// Returns the open link, and connects first if there is none. After a failed attempt, returns
+    /// the same error until the retry delay has elapsed.
     /// </summary>
     public Task<LinkOrError> ConnectAsync()
     {
@@ -117,8 +117,8 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
 }
 
 /// <summary>
-/// Computes the delays between connection attempts: exponential backoff with a maximum and random
-/// jitter of up to one half.
+/// Computes the delays between connection attempts. The delay doubles after each failure, up to a
+/// maximum. Random jitter then shortens each delay by up to 50%.
 /// </summary>
 internal sealed class Backoff(TimeSpan min, TimeSpan max, Random random)
 {

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Bytes in a rented array. Compiled code is large, so allocating new arrays would cost time for
-/// zeroing and for full garbage collections.
+/// A buffer for compiled code, rented from the array pool. Compiled code is large. New arrays of that
+/// size are slow to zero and cause full garbage collections.
 /// </summary>
 internal sealed class PooledBytes(int length) : IDisposable
 {

@@ -8,9 +8,9 @@ namespace Waverless.Diagnostics.Runs;
 /// </summary>
 internal sealed class RunTally
 {
-    // The counters are never reset and may wrap around. Instead of resetting a counter, AddTo can
-    // save the current value in the matching "taken" field. Later calls report only the increase
-    // since then.
+    // The counters are never reset and may wrap around. Each counter has a "taken" field that holds
+    // its baseline. AddTo reports the increase over the baseline, and updates the baseline if take is
+    // true.
     private readonly uint[] _times = new uint[LogBuckets.Count];
     private readonly uint[] _taken = new uint[LogBuckets.Count];
     private uint _failures;

@@ -94,8 +94,8 @@ internal sealed class LaneFrontier
     /// </summary>
     public void EndRead(in EventPosition last, bool isLast)
     {
-        // The caller does not call TryAdvanceByRead for a record that cannot be decoded. Advance past
-        // the last record here, so that such a record is not read again.
+        // The caller skips records that it cannot decode. Always advance past the last record, so
+        // that the next read does not return the skipped records again.
         if (last != default)
         {
             TryAdvanceByRead(last);

@@ -49,8 +49,8 @@ internal sealed class PartitionInbox : IDisposable
     public bool IsIdle => _lanes.Values.All(lane => lane.IsIdle);
 
     /// <summary>
-    /// Revision from which the backlog counts events as they are committed. Older events, such as
-    /// those from before a restart, are counted when they are loaded into memory.
+    /// First revision whose events are added to the backlog count at commit time. Older events, such
+    /// as those from before a restart, are added when they are loaded into memory.
     /// </summary>
     public ulong FirstLiveRevision => Volatile.Read(ref _firstLiveRevision);
 
@@ -182,9 +182,9 @@ internal sealed class PartitionInbox : IDisposable
         {
             try
             {
-                // TakeInto returns null if another commit has taken all completions. Continue the
-                // loop anyway, because events that complete during this flush do not start a new
-                // flush.
+                // TakeInto returns null if another commit has taken all completions. Do not leave the
+                // loop in that case. More events may complete while _flushing is set, and they rely
+                // on this loop to commit their completions.
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {
@@ -264,8 +264,8 @@ internal sealed class PartitionInbox : IDisposable
     }
 
     /// <summary>
-    /// Lets the deletion of completed events finish in the background, because later events need not
-    /// wait for it.
+    /// Tracks an unfinished flush as a background task. Later events do not need to wait for the
+    /// flush.
     /// </summary>
     private void Continue(ValueTask flushing)
     {
@@ -295,8 +295,8 @@ internal sealed class PartitionInbox : IDisposable
             return;
         }
 
-        // Another commit may have taken the completions that started this timer. Newer completions
-        // must wait until their own delay has elapsed.
+        // The timer was set for completions that may have been committed since. Flush only if the
+        // oldest remaining completion has waited for the full delay.
         var rest = _parts.CompletionDelay - Completions.Age;
         if (rest > TimeSpan.Zero)
         {

@@ -8,8 +8,8 @@ namespace Waverless.Kv;
 internal readonly record struct ForwardedBlobs(KvKey? AssignedBlob, bool HasDeletionMark)
 {
     /// <summary>
-    /// Tracks the blobs that a commit from another node writes. Renews each blob's lease and records
-    /// the key that the blob belongs to. Call this method before the commit is applied.
+    /// Tracks the blob writes in a commit that another node has forwarded. Renews each blob's lease
+    /// and records the blob's key. Call this method before the commit is applied.
     /// </summary>
     /// <param name="partition">Partition that the commit changes.</param>
     /// <param name="commit">The commit.</param>

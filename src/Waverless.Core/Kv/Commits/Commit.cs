@@ -78,9 +78,9 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// This node's ownership of the partition at the time when the commit's events started. The
-    /// commit is rejected if the node has lost the partition since then. Null if no check is needed.
-    /// Not encoded.
+    /// Fence for commits that result from running events: this node's ownership of the partition. The
+    /// commit is rejected if that ownership has ended, for example after a partition move. Null if no
+    /// check is needed. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
 

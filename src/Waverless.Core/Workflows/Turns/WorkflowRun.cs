@@ -35,9 +35,8 @@ internal sealed partial class WorkflowRun(
     private string? _compensationCause;
     private long _undoneFromBytes;
 
-    // Compensations undo the steps from _firstUndone to _lastBegun. _lastBegun is the step that
-    // started last. _firstUndone is the step that started last before the first compensation was
-    // added.
+    // The range of steps that compensations undo. _lastBegun is the number of the latest step. Adding
+    // the first compensation copies that number to _firstUndone.
     private long _lastBegun;
     private long? _firstUndone;
 
@@ -413,9 +412,9 @@ internal sealed partial class WorkflowRun(
 
     /// <summary>Returns the newest step that is waiting for the named event.</summary>
     /// <remarks>
-    /// The newest step wins because the workflow may have abandoned older steps with
-    /// <c>Task.WhenAny</c>. Steps that began with no input between them count as equally new. Among
-    /// those steps, the first one wins.
+    /// The workflow may have abandoned older steps with <c>Task.WhenAny</c>. A step counts as newer
+    /// if the workflow had received more inputs when the step began. In a tie, the step that began
+    /// first is returned.
     /// </remarks>
     private OpenStep? FindWaitingStep(string name) =>
         _open
