@@ -136,9 +136,8 @@ internal readonly struct RequestBody
     }
 
     /// <summary>
-    /// Removes the web server's size limit for the body (30 MB in Kestrel). The function's own
-    /// limit applies instead. Without its limit, the server can also read a rejected request to the
-    /// end.
+    /// Removes the web server's size limit for the body (30 MB in Kestrel), so that only the
+    /// function's limit applies. The server can then also read a rejected request to the end.
     /// </summary>
     public static void LiftServerLimit(HttpContext context) => SetServerLimit(context, null);
 

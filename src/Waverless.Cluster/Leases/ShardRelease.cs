@@ -35,8 +35,8 @@ internal sealed class ShardRelease(LeaseParts parts)
     public bool IsReleasing(int shard) => Volatile.Read(ref _isReleasing[shard]);
 
     /// <summary>
-    /// Marks shards as released once the cluster registry shows their new owner. This node does not
-    /// reload a shard while the shard is being released.
+    /// Completes the release of each shard whose new owner appears in the cluster registry. Until its
+    /// release is complete, a shard cannot be loaded on this node again.
     /// </summary>
     public void MarkReleased(RegistryView view)
     {

@@ -135,8 +135,9 @@ public sealed partial class FunctionContext
             ValueTask<InvocationResult> calling;
             try
             {
-                // Start the call before leaving the gate. CallAsync numbers the call synchronously,
-                // so calls are recorded in the order in which the function made them.
+                // Calls must be recorded in the order in which the function made them. CallAsync
+                // numbers each call synchronously, so start the call before _gate admits the next
+                // one.
                 calling = _host.CallAsync(
                     function,
                     payload,

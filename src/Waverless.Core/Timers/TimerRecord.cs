@@ -7,12 +7,18 @@ namespace Waverless.Timers;
 
 /// <summary>The stored state of a timer.</summary>
 /// <remarks>
-/// The layout is little-endian, with sizes in bytes: version (1), kind (1; 0 = interval, 1 = cron,
-/// 2 = once), misfire policy (1), flags (1; 1 = may overlap), next occurrence in Unix milliseconds
-/// (8), interval or time in milliseconds (8). The function, cron expression, zone and payload
-/// follow, each with its length as a LEB128 prefix. Version 2 adds the period of
-/// <see cref="FiredAhead"/> (16) at the end, and is only written for timers that have such a
-/// period.
+/// The record has these fields, in order. Numbers are little-endian.
+/// <list type="number">
+/// <item>Version (1 byte).</item>
+/// <item>Kind (1 byte): 0 = interval, 1 = cron, 2 = once.</item>
+/// <item>Misfire policy (1 byte).</item>
+/// <item>Flags (1 byte): 1 = may overlap.</item>
+/// <item>Next occurrence in Unix milliseconds (8 bytes).</item>
+/// <item>Interval, or time of a one-time timer, in milliseconds (8 bytes).</item>
+/// <item>Function, cron expression, zone and payload, each with a LEB128 length prefix.</item>
+/// <item><see cref="FiredAhead"/> (16 bytes), only in version 2.</item>
+/// </list>
+/// A timer without the last field is written as version 1.
 /// </remarks>
 internal sealed record TimerRecord
 {

@@ -53,9 +53,9 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
             }
             else
             {
-                // This invocation holds the turn, so no other atomic function can commit to the
-                // partition. The conflict came from another kind of writer. Give that writer time
-                // to finish.
+                // This invocation already has the exclusive right to commit, which blocks only other
+                // atomic functions. Another kind of writer caused the conflict, so give that writer
+                // time to finish.
                 await Task.Delay(GetRetryDelay(), runner.DelayClock, bound.Token);
             }
         }

@@ -14,10 +14,13 @@ namespace Waverless.Events;
 internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> value)
 {
     /// <summary>
-    /// Maximum size in bytes of a value that is sent with an event to another node. At 1 GB/s, this
-    /// size takes about one round trip to send, so an unused value wastes little time. Memory use
-    /// stays bounded, because at most 32 events per function and partition run remotely at once.
+    /// Maximum size in bytes of a value that is sent with an event to another node.
     /// </summary>
+    /// <remarks>
+    /// At 1 GB/s, sending the largest value takes about as long as one round trip. Little time is
+    /// lost if the function never reads the value. Memory use is bounded, because at most 32 events
+    /// per function and partition run remotely at once.
+    /// </remarks>
     public const int BytesMax = 256 * 1024;
 
     private int _isConsumed;

@@ -64,8 +64,8 @@ internal static class RequestInput
     }
 
     /// <summary>
-    /// Returns the query string of an invocation. Null if the query string is the payload, or if
-    /// there is none.
+    /// Returns the query string of an invocation. Null if there is none, or if the function receives
+    /// the query string as its payload.
     /// </summary>
     public static string? QueryOf(Invocation call)
     {

@@ -17,8 +17,8 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.RecordGet(Call.Address.App, began, read.Length);
 
-        // An event can carry the value of its triggering key if the value is small. The traffic
-        // statistics therefore need not count a round trip for reading that value.
+        // The traffic statistics count the round trips that the function would need on another node.
+        // Reading the triggering key may need none, because a small value is sent with the event.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.RecordRead(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.RecordRead(key.Span, read.Number);

@@ -11,8 +11,8 @@ namespace Waverless.Invocations.Idempotency;
 /// <param name="Fingerprint">SHA-256 hash of the payload.</param>
 /// <param name="IsBodyOmitted">Whether the body was too long to store.</param>
 /// <param name="ContentType">
-/// Media type of the body, with the status and headers (<see cref="ResponseHead.Join"/>). Null if
-/// the function did not set them.
+/// Media type, status and headers of the response, combined into one string by
+/// <see cref="ResponseHead.Join"/>. Null if the function set none of them.
 /// </param>
 /// <param name="Body">Body of the response.</param>
 internal sealed record StoredResponse(

@@ -178,9 +178,9 @@ internal sealed partial class WorkflowTurn
     /// that step.
     /// </summary>
     /// <returns>
-    /// The inputs to deliver to the workflow. Removed history items come first if they are still
-    /// needed: events, and the outcomes of the remaining steps. The items of
-    /// <paramref name="waiting"/> follow.
+    /// The inputs to deliver to the workflow: first the removed items that are still needed, then
+    /// <paramref name="waiting"/>. A removed item is still needed if it is an event, or the outcome
+    /// of a step that stays in the history.
     /// </returns>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
