@@ -22,8 +22,8 @@ internal static class MoveLimits
     public const int RoundsMax = 5;
 
     /// <summary>
-    /// A move ends its copy rounds early when at most this many changed records remain. It then
-    /// closes its shards and copies the rest.
+    /// Number of changed records at or below which a move skips its remaining copy rounds. The move
+    /// then stops commits to its shards and copies those records.
     /// </summary>
     public const int TailMax = 512;
 

@@ -21,8 +21,8 @@ internal sealed class JobRuns(
 )
 {
     /// <summary>
-    /// Delay before the first repeated read while waiting for a job's status. Later delays double, up
-    /// to a maximum.
+    /// Initial delay between polls of a job's status. The delay doubles after each poll, up to a
+    /// maximum.
     /// </summary>
     public static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(20);
 

@@ -50,9 +50,9 @@ internal sealed class AdaptiveScheduler(
     }
 
     /// <summary>
-    /// Selects the node with the lowest cost. The cost is the expected response time plus a penalty
-    /// for nodes that the app prefers less. Checks the caller's node first, then the others in order
-    /// of preference, until no remaining node can cost less.
+    /// Selects the node with the lowest cost: the expected response time plus a penalty. The penalty
+    /// is higher for nodes that come later in the app's order of preference. Checks the caller's node
+    /// first, then the others in that order, until no remaining node can cost less.
     /// </summary>
     private int SelectByOrder(
         in PlacementEstimate estimate,

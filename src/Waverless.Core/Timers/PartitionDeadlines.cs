@@ -23,15 +23,15 @@ internal sealed class PartitionDeadlines : IDisposable
     private bool _isSweeping;
     private bool _disposed;
 
-    // The earliest known deadline. During a sweep, the earliest deadline that was committed since the sweep
-    // started.
+    // The earliest known deadline. A sweep resets this field when it starts. Until the sweep ends,
+    // the field tracks only newly committed deadlines.
     private long _dueMs = long.MaxValue;
 
     // The deadline for which the timer is set.
     private long _armedMs = long.MaxValue;
 
-    // The next sweep starts reading at the earlier of these two times. _committedMs is the earliest
-    // deadline committed since the last sweep began.
+    // The next sweep starts reading deadlines at _fromMs, or at _committedMs if that is earlier.
+    // _committedMs is the earliest deadline committed since the last sweep began.
     private long _fromMs;
     private long _committedMs = long.MaxValue;
 

@@ -193,8 +193,8 @@ internal sealed class LogMark : IDisposable
                     _logs = [.. LogScan.FilesOf(_folder).Select(LogScan.NumberOf).Take(LogsMax)];
                 }
 
-                // The marker must not claim more of RocksDB's manifest than is on disk. The newest
-                // part may not be synced yet, so record the length that the previous save measured.
+                // The end of RocksDB's manifest may not be synced yet. The marker must record a
+                // length that is already on disk, so use the length that the previous save measured.
                 var manifest = ManifestFile.Of(_folder);
                 _manifest = _manifest.Number == 0 ? manifest : _nextManifest;
                 _nextManifest = manifest;

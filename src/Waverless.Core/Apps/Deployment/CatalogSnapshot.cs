@@ -68,9 +68,9 @@ internal sealed class CatalogSnapshot
     }
 
     /// <summary>
-    /// Creates the next snapshot after one app has changed. Triggers are indexed by the app that
-    /// owns the keys. This method rebuilds only the indexes of the changed app and of the apps that
-    /// it watches, before or after the change.
+    /// Creates the next snapshot after one app has changed. Each app has an index of the triggers on
+    /// its keys. An index is rebuilt only if it belongs to the changed app, or if the old or new
+    /// version of that app has a trigger in it.
     /// </summary>
     private CatalogSnapshot Next(
         Dictionary<string, DeployedApp> apps,
