@@ -175,8 +175,8 @@ internal sealed class ProcessFunctionRuntime : IFunctionRuntime, IOverdueSource,
 
         if (package.Artifact == ArtifactKind.Python)
         {
-            // Without this variable, Python would write its output only after 8 KiB, and lose it if
-            // the process is killed.
+            // By default, Python buffers up to 8 KiB of output. The buffered output would be lost
+            // if the process were killed.
             told.TryAdd("PYTHONUNBUFFERED", "1");
         }
 

@@ -48,8 +48,8 @@ public static class WaverlessTestingExtensions
     }
 
     /// <summary>
-    /// Returns the object with which a test controls the node of a host. Use this for hosts that
-    /// another library has started, such as <c>WebApplicationFactory</c>.
+    /// Returns the test host, which lets a test control the node. Use this method when another
+    /// library, such as <c>WebApplicationFactory</c>, has started the host.
     /// </summary>
     /// <param name="services">Services of the running host.</param>
     /// <exception cref="InvalidOperationException">

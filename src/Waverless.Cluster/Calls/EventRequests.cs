@@ -95,9 +95,10 @@ internal sealed class EventRequests(
 
             if (wire.Run != 0)
             {
-                // Restart the timeout, so that the wait for a slot does not count. The function may
-                // now still be running when the reply is due. In that case, this node replies
-                // "overdue", and the sender asks for the outcome later.
+                // Restart the timeout, so that the time spent waiting for a slot does not count.
+                // The new deadline can be later than the sender is willing to wait. If the function
+                // runs that long, this node replies "overdue", and the sender asks for the outcome
+                // later.
                 deadline = Deadline.After(runner.Time, limit);
             }
         }

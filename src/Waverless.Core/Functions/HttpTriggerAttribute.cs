@@ -12,7 +12,7 @@ public sealed class HttpTriggerAttribute : Attribute
     public HttpTriggerAttribute(params HttpVerb[] verbs) =>
         Verbs = verbs is { Length: > 0 } ? [.. verbs] : [HttpVerb.Get, HttpVerb.Post];
 
-    /// <summary>Starts the function for HTTP requests with a route.</summary>
+    /// <summary>Starts the function for HTTP requests that match a route template.</summary>
     /// <param name="route">
     /// ASP.NET Core route template, relative to the app's path. In the app <c>hr</c>, the template
     /// <c>employees/{id:int}/claims</c> matches <c>/hr/employees/7/claims</c>, and an empty template

@@ -108,9 +108,9 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
 
     /// <summary>
-    /// Records in a commit that a job has failed permanently, and enqueues its continuation job, if
-    /// any.
-    /// If a workflow called the function, adds the reply to that workflow instead.
+    /// Adds a job's permanent failure to a commit. For a job that a workflow called, the commit
+    /// gets only a reply to the workflow. For any other job, the commit gets the new status and the
+    /// continuation job, if any.
     /// </summary>
     public void Failed(
         Commit commit,
@@ -180,8 +180,9 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             : null;
 
     /// <summary>
-    /// Records in a commit that a job has succeeded, and enqueues its continuation job, if any. If a
-    /// workflow called the function, adds the reply to that workflow instead.
+    /// Adds a job's success to a commit. For a job that a workflow called, the commit gets only a
+    /// reply to the workflow. For any other job, the commit gets the new status and the
+    /// continuation job, if any.
     /// </summary>
     public void Succeeded(
         Commit commit,

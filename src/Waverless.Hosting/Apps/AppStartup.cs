@@ -32,8 +32,8 @@ internal sealed class AppStartup(
         _builtIn.TryGetValue(app, out var package) ? package.ContentHash : null;
 
     /// <summary>
-    /// Returns an app's package as the host's code or folders provide it, ignoring uploads. Null if
-    /// the host does not provide the app.
+    /// Returns the host's own package for an app, which comes from the host's code or folders.
+    /// Uploaded versions are ignored. Null if the host does not provide the app.
     /// </summary>
     public AppPackage? BuiltInOf(string app) => _builtIn.GetValueOrDefault(app);
 

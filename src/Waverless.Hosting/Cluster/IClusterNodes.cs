@@ -4,8 +4,8 @@ using Waverless.Hosting.Joining;
 namespace Waverless.Hosting.Cluster;
 
 /// <summary>
-/// Lets nodes join and leave the cluster of the host's node. Resolve the service from the host's
-/// container. Thread-safe.
+/// Adds nodes to the cluster and removes nodes from it. Resolve this service from the host's
+/// service provider. Thread-safe.
 /// </summary>
 public interface IClusterNodes
 {
@@ -14,10 +14,9 @@ public interface IClusterNodes
     /// unavailable.
     /// </summary>
     /// <remarks>
-    /// The node gets no new work, finishes its running invocations, and its partitions move to
-    /// other nodes. A node that is stopped without leaving keeps its partitions, which are
-    /// unavailable until it is restarted. A node that has left returns to service when it is
-    /// restarted.
+    /// The node gets no new work and finishes its running invocations. Its partitions move to other
+    /// nodes. A node that is stopped without leaving keeps its partitions, which are unavailable
+    /// until it is restarted. A node that has left returns to service when it is restarted.
     /// </remarks>
     /// <param name="node">Id of the node. Null for the host's own node.</param>
     /// <param name="ct">Stops waiting. The node continues to leave.</param>

@@ -225,10 +225,10 @@ internal sealed class MapFollower(
             return;
         }
 
-        // The check for data loss needs to know whether this node has run in the cluster before.
-        // Normally, an earlier registration proves that. If the placement map was missing at startup,
-        // the registration may be lost too. In that case, assume an earlier run unless the cluster is
-        // new.
+        // To detect data loss, the node must know whether it has run in this cluster before.
+        // Normally, its old registration shows that. But if the placement map was missing at
+        // startup, the registration may have been lost with the map. In that case, assume that the
+        // node has run before, unless the cluster is new.
         var wasHere = _hadNoMap ? !await store.IsOriginalAsync(ct) : hasGreeted;
         await entry.EnterAsync(map, wasHere, ct);
         if (entry.Loss is { } loss)
@@ -269,9 +269,9 @@ internal sealed class MapFollower(
     {
         if (!homes.TryUpdate(map) && !map.HasSameHistory(homes.Map))
         {
-            // The two maps have different histories, so their epochs cannot be compared. Adopt the
-            // new map anyway. EnterAsync has already checked this node's store for data loss. A node
-            // with data loss serves no data unless the loss was accepted.
+            // Epochs from different histories cannot be compared, so adopt the new map regardless
+            // of its epoch. Adopting is safe because EnterAsync has checked this node's store for
+            // data loss. A node that has lost data serves nothing unless the loss was accepted.
             homes.Adopt(map);
         }
 

@@ -91,8 +91,8 @@ internal sealed class PendingEvent
         && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
-    /// Returns the due time of the event's retry in Unix milliseconds. A wrong clock may have dated
-    /// the last failure in the future. In that case, the retry delay starts now.
+    /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a
+    /// timestamp in the future because a clock was wrong, the retry delay is counted from now.
     /// </summary>
     public long DueBy(long nowMs, long dueMs) =>
         Record.Errors is [.., var last]

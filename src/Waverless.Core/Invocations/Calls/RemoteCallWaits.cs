@@ -27,8 +27,8 @@ internal sealed class RemoteCallWaits(ulong bootId)
     /// <summary>Unregisters a wait for a remote call.</summary>
     /// <param name="wait">The wait.</param>
     /// <param name="hasTimedOut">
-    /// Whether the call timed out. If true, the wait remains the <c>WaitReason</c> of the invocation
-    /// and its callers, so that their error messages can describe it.
+    /// Whether the call timed out. If true, the invocation and its callers keep their
+    /// <c>WaitReason</c>, so that their error messages can say what they were waiting for.
     /// </param>
     public void End(RemoteCallWait wait, bool hasTimedOut)
     {

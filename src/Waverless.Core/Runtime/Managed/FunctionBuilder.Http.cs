@@ -51,8 +51,8 @@ public sealed partial class FunctionBuilder
 
     /// <summary>
     /// Declares that the function reads parameters from the query string, even if the request has a
-    /// body. The payload is then only the body. Functions whose parameters are bound by name
-    /// declare this implicitly.
+    /// body. With this declaration, the query string is never used as the payload. Functions whose
+    /// parameters are bound by name declare this implicitly.
     /// </summary>
     public FunctionBuilder ReadsQuery()
     {
