@@ -99,9 +99,9 @@ public sealed class WaverlessOptions
     public long DeadLetterBytesMax { get; set; } = 1L << 30;
 
     /// <summary>
-    /// Maximum size of the invocation history in bytes, on the node's disk or, without a
-    /// <see cref="DataFolder"/>, in memory. The oldest entries are deleted first. 0 disables the
-    /// history (see docs/history.md).
+    /// Maximum size of the invocation history in bytes. The oldest entries are deleted first. 0
+    /// disables the history (see docs/history.md). The history is stored on the node's disk, or in
+    /// memory if there is no <see cref="DataFolder"/>.
     /// </summary>
     /// <value>Default: 64 MiB. 0, or from 1 MiB to 64 GiB.</value>
     public long HistoryBytesMax { get; set; } = 64L * 1024 * 1024;
@@ -133,9 +133,9 @@ public sealed class WaverlessOptions
     public int WasmInstancesMax { get; set; } = 1_000;
 
     /// <summary>
-    /// Size limits for app packages, whether an app is deployed from the host's folders or zip
-    /// files, through HTTP, with <c>waverless deploy</c> or by another node. Apps that are already
-    /// deployed are not affected.
+    /// Size limits for app packages. The limits apply to every source: the host's folders and zip
+    /// files, HTTP uploads, <c>waverless deploy</c> and other nodes. Apps that are already deployed
+    /// are not affected.
     /// </summary>
     /// <value>Default: <see cref="PackageLimits.Default"/>.</value>
     public PackageLimits Packages { get; set; } = new();

@@ -120,8 +120,8 @@ public sealed class Invocation
     internal bool SharesSlot { get; init; }
 
     /// <summary>
-    /// Concurrency limiter of the function, in which the invocation holds a slot. Null if the
-    /// invocation has no slot of its own.
+    /// The function's concurrency limiter. Null if the invocation does not hold its own slot in that
+    /// limiter.
     /// </summary>
     internal Gate? Gate =>
         SharesSlot ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;

@@ -1,8 +1,9 @@
 namespace Waverless.Kv;
 
 /// <summary>
-/// Splits many changes into several commits. Each commit stays far below the size limits, which leaves room
-/// for changes that consist of several operations.
+/// Spreads a large number of changes over several commits. A change can have several operations and
+/// is never split. Each batch is committed well before it reaches the size limits, so that its last
+/// change still fits.
 /// </summary>
 /// <param name="commit">Commits a batch, or throws.</param>
 internal sealed class BatchChunks(Func<KvBatch, ValueTask> commit)

@@ -49,8 +49,8 @@ public static class FunctionContextRequestExtensions
         RequestValue.TryRead(context, part, name, QueryValue.TryParse, out value);
 
     /// <summary>
-    /// Returns an enum value of the request. The request can contain the name of the enum member
-    /// (case-insensitive) or its number.
+    /// Reads a value from the request and parses it as an enum. The value can be the name of an enum
+    /// member (case-insensitive) or its number.
     /// </summary>
     /// <typeparam name="T">Type of the enum.</typeparam>
     /// <param name="context">Context of the invocation.</param>

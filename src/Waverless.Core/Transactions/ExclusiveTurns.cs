@@ -129,8 +129,9 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Resumes waiters from the front of the queue, and stops at the first waiter that wants the
-    /// exclusive turn. That waiter gets the turn only if it is first in the queue.
+    /// Resumes the waiters that may continue. If the head of the queue wants the exclusive turn, only
+    /// that waiter resumes. Otherwise, waiters resume in order, stopping before the first one that
+    /// wants the turn.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {

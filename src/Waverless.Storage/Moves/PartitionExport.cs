@@ -94,8 +94,8 @@ internal sealed class PartitionExport : IPartitionExport
     }
 
     /// <summary>
-    /// Marks every key that exists in a deleted range as changed. Such a key was written after the
-    /// range was deleted, so it must be copied again.
+    /// Finds the keys that were written to a range after the range was deleted. Marks these keys as
+    /// changed, so that they are copied again.
     /// </summary>
     private void Touch(byte[] from, byte[] to)
     {

@@ -18,8 +18,8 @@ internal sealed class PackageLayout
     /// <summary>Determines the layout of a zip.</summary>
     /// <param name="paths">Paths of all entries.</param>
     /// <param name="isRestored">
-    /// True if the package was accepted before. Its hash must not change, so all entries are kept if
-    /// the manifest is at the root.
+    /// True if the package was accepted before. If such a package has its manifest at the root, no
+    /// entries are filtered out, because that would change the package's hash.
     /// </param>
     public static PackageLayout Of(IReadOnlyCollection<string> paths, bool isRestored)
     {

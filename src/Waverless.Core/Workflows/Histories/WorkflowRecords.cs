@@ -7,9 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// The stored history of a workflow, in the system area of its partition. The records are numbered
-/// from 0 without gaps. Records with inputs that the workflow has not received yet come last. Changes
-/// take effect with <see cref="WriteTo"/>.
+/// The history of a workflow, stored as records in the system area of its partition. The records are
+/// numbered from 0 without gaps. Inputs that the workflow has not received yet are in the last
+/// records. Changes stay in memory until <see cref="WriteTo"/> adds them to a commit.
 /// </summary>
 /// <param name="function">Name of the workflow's function.</param>
 /// <param name="id">Id of the workflow.</param>

@@ -14,7 +14,7 @@ internal sealed class SeriesMerge(TimeProvider time) : IViewMerge
     public const int MinutesDefault = 15;
 
     /// <summary>
-    /// Returns the start, in Unix seconds, and the step length, in seconds, of a time series that
+    /// Returns the start (Unix seconds) and the step length (seconds) of a time series. The series
     /// covers the given number of minutes.
     /// </summary>
     public static (long Start, int Length) Span(long minutes, DateTimeOffset now)
