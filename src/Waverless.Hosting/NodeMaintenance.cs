@@ -39,8 +39,8 @@ internal sealed class NodeMaintenance(
         CancellationToken ct
     )
     {
-        // The folder is created even if there are no uploads: restoring the backup then removes
-        // packages that were uploaded later.
+        // Include the uploads folder in the backup even if there are no uploads yet. A restore then
+        // removes any packages that were uploaded after the backup.
         Directory.CreateDirectory(folders.Uploads);
         return rocks.BackupAsync(folder, [(Uploads, folders.Uploads)], ct);
     }

@@ -115,9 +115,9 @@ internal static class PageHeaders
 }
 
 /// <summary>
-/// Controls access to the dashboard's files. If the management API has keys or policies, all
-/// requests are allowed. Otherwise, a request must come from this machine. Its Host header must
-/// also name this machine, to prevent DNS rebinding.
+/// Controls access to the dashboard's files. If keys or policies protect the management API, anyone
+/// may load the files, which contain no data of this node. Otherwise, a request must come from this
+/// machine. To prevent DNS rebinding, the Host header must also name this machine.
 /// </summary>
 internal sealed class PageRules(WaverlessHttpOptions options)
 {

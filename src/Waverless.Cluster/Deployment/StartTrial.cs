@@ -11,9 +11,9 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether this node has stored the result of the trial start. While false, the deployment
-    /// ignores any stored result for this node, because an earlier deployment may have written that
-    /// result without a trial start.
+    /// Whether the trial has ended on this node. Until then, the deployment ignores this node's
+    /// acknowledgement. The acknowledgement could be left over from an earlier deployment that ran no
+    /// trial.
     /// </summary>
     public bool IsOver
     {

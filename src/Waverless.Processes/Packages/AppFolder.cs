@@ -3,9 +3,9 @@ using Waverless.Apps;
 namespace Waverless.Processes.Packages;
 
 /// <summary>
-/// Unpacks the files of app versions into folders <c>ROOT/APP/HASH</c>, in which their processes
-/// run. The files are written to a temporary folder that is then renamed, so that a folder is
-/// always complete, even after a crash.
+/// Unpacks each app version into a folder <c>ROOT/APP/HASH</c>. The version's processes run in that
+/// folder. The files are written to a temporary folder, which is then renamed. A version's folder is
+/// therefore always complete, even after a crash.
 /// </summary>
 internal sealed class AppFolder(string root)
 {

@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.Storage.Apply;
 
 /// <summary>
-/// Encodes an event for another partition as it is stored in the outbox: the target, followed by
-/// the encoded event.
+/// Encodes outbox records. A record holds an event for another partition: first the target, then the
+/// encoded event.
 /// </summary>
 internal static class OutboxRecord
 {

@@ -147,8 +147,8 @@ internal static class RocksFolder
         };
 
     /// <summary>
-    /// Writes the process id to a file, for the error message of other processes that try to open
-    /// the folder. RocksDB itself locks the folder.
+    /// Writes the process id to the owner file. If another process finds the folder in use, its error
+    /// message shows this id. The file is not a lock: RocksDB locks the folder itself.
     /// </summary>
     private static void WriteOwner(string folder)
     {

@@ -57,8 +57,8 @@ internal sealed class ClusterEntry(
 
     /// <summary>
     /// Puts this node into service. If the node's store has lost data, the node stays out of service
-    /// and <see cref="Loss"/> is set. An accepted loss does not block the node, and neither does the
-    /// loss of an in-memory store.
+    /// and <see cref="Loss"/> is set. The loss is ignored if the store is in memory. The host's
+    /// settings can also allow a loss, unless the store would reuse revision numbers.
     /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">

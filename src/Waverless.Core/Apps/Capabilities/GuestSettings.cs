@@ -10,7 +10,8 @@ internal static class GuestSettings
     /// <param name="traits">Traits of the runtime that runs the app.</param>
     /// <param name="warn">
     /// Receives a warning for each setting that has no effect. Called only if
-    /// <see cref="AppPackage.IsRestored"/> is true. Other packages with such settings are rejected.
+    /// <see cref="AppPackage.IsRestored"/> is true. Otherwise, these settings cause the app to be
+    /// rejected.
     /// </param>
     /// <exception cref="AppRejectedException">
     /// The app uses unsupported settings. The exception gives a reason for each one.

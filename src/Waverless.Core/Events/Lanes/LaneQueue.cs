@@ -74,8 +74,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         || (_frontier.IsSpilled && ReadyCount <= memoryMax / 4 && _readyBytes <= bytesMax / 4);
 
     /// <summary>
-    /// Whether the next read from disk is for the events of one ordering key that were left on disk
-    /// to save memory.
+    /// Whether the next read from disk must load the events of a single ordering key. Blocked events
+    /// stay on disk when too many are in memory, and are loaded later, one key at a time.
     /// </summary>
     public bool NeedsKeyRead => _spilled.HasPendingLoads;
 
@@ -138,8 +138,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public SpilledKeyRead BeginKeyRead() => _spilled.BeginRead(_frontier);
 
     /// <summary>
-    /// Ends a read that <see cref="BeginKeyRead"/> started. Queues the ordering key's events from
-    /// <paramref name="page"/> as long as this queue has room for them.
+    /// Ends a read that <see cref="BeginKeyRead"/> started. Queues the events in
+    /// <paramref name="page"/> that have the requested ordering key. Events that do not fit stay on
+    /// disk.
     /// </summary>
     public void EndKeyRead(in SpilledKeyRead read, in EventPage page)
     {
@@ -262,8 +263,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// </summary>
     public void FillWindow(List<PendingEvent> window, int eventsMax, bool onlyHeld)
     {
-        // Ordering keys of the events in this batch, used to check whether the batch itself holds a
-        // key. Created on first use.
+        // The ordering keys that this batch holds. The set is created on first use.
         HashSet<KvKey>? keys = null;
         TakeSameKey(window, window[0], eventsMax);
         while (window.Count < eventsMax)
@@ -346,8 +346,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // If events in a batch share an ordering key, only the first event releases the key. Iterate
-        // in reverse, so that the other events no longer hold the key when it is released.
+        // Several events in a batch can share an ordering key. The first event releases the key, and
+        // the others only clear their flags. Iterate in reverse to clear those flags before the key
+        // is released.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

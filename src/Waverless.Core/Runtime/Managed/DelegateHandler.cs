@@ -27,8 +27,8 @@ internal sealed class DelegateHandler
         _payloadIndex = payloadIndex;
         _response = answer;
         _needsBytes = payloads.Exists(payload => payload.Type != typeof(Payload));
-        // Uses the delegate's Invoke method, because the target method may have an additional first
-        // argument for a closure.
+        // Call the delegate's Invoke method, not its target method. The target method may take a
+        // closure object as an extra first parameter.
         _invoker = MethodInvoker.Create(function.GetType().GetMethod("Invoke")!);
     }
 

@@ -5,8 +5,8 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Engine;
 
 /// <summary>
-/// Counts the records in key ranges. After a maximum number of records, the rest is estimated from
-/// the size of the files.
+/// Counts the records in key ranges. Counting stops at a limit. The number of remaining records is
+/// then estimated from file sizes.
 /// </summary>
 internal sealed class RecordCount(IKeyspace keyspace)
 {

@@ -63,8 +63,8 @@ internal static class PayloadJson
 
             if (!Utf8.IsValid(whole))
             {
-                // The deserializer does not detect invalid UTF-8 for every type. This call throws
-                // an exception that names the charset.
+                // The deserializer misses invalid UTF-8 for some types. For an HTTP request, TextOf
+                // rejects the payload with an error that names the request's charset.
                 WebPayload.TextOf(context);
             }
 
