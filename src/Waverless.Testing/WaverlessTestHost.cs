@@ -99,8 +99,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs the entry point of an application until its host has started. A web server of the
-    /// application is not started. To test HTTP endpoints, use <c>WebApplicationFactory</c> with
+    /// Runs the entry point of an application until its host has started. Does not start the
+    /// application's web server. To test HTTP endpoints, use <c>WebApplicationFactory</c> with
     /// <see cref="WaverlessTestingExtensions.AddWaverlessTesting"/>.
     /// </summary>
     /// <typeparam name="TProgram">Any type of the application's project, usually Program.</typeparam>
@@ -166,8 +166,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     ) => InvokeAsync(new InvocationRequest(function, ToPayload(payload)), ct);
 
     /// <summary>
-    /// Calls a function as a user and waits for its response. The authorization of the function is
-    /// not checked.
+    /// Calls a function as a user and waits for its response. The function's authorization
+    /// requirements are not checked.
     /// </summary>
     /// <param name="function">Address of the function, as <c>app/function</c>.</param>
     /// <param name="user">The user that the function receives.</param>

@@ -59,9 +59,9 @@ internal static class TaskWaitExtensions
 
     private static TaskCompletionSource CreateSignal(Task task)
     {
-        // Do not set RunContinuationsAsynchronously. A cancelled wait must end before other code
-        // reacts to the cancellation, as it does with Task.WaitAsync. When the task completes, its
-        // awaiter sets the signal on the current scheduler.
+        // Do not set RunContinuationsAsynchronously: as with Task.WaitAsync, a cancelled wait must
+        // end before other code reacts to the cancellation. A wait that completes normally
+        // continues on the current scheduler, because the task's awaiter sets the signal there.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

@@ -48,9 +48,9 @@ internal readonly ref struct PlacementEstimate
     public bool IsStateless { get; }
 
     /// <summary>
-    /// Scale in milliseconds of a pseudo-random penalty that is added to each node's cost to break
-    /// ties. For a stateless app, each node's penalty is fixed, so the app tends to run on the same
-    /// nodes.
+    /// Weight of the tie-breaking penalty, in milliseconds. The scheduler multiplies the weight by
+    /// a pseudo-random number for each node and adds the result to that node's cost. For a
+    /// stateless app, each node's penalty is fixed, so the app tends to run on the same nodes.
     /// </summary>
     public float OrderMs { get; }
 
@@ -61,8 +61,8 @@ internal readonly ref struct PlacementEstimate
     public float FastestRunMs => _runMs * _layout.LowestFactor;
 
     /// <summary>
-    /// Returns whether a node is both the scheduler and the owner of the invocation's partition. Such
-    /// a node schedules all events of the partition.
+    /// Returns whether a node owns the invocation's partition and is also the node that schedules
+    /// the invocation. Such a node schedules all events of the partition.
     /// </summary>
     public bool IsOwnHome(in NodeView node) => node.Id == _home && _home == _caller;
 

@@ -114,8 +114,8 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
         IsEmpty ? null : Array.Find(Holders(), static holder => holder.IsLost);
 
     /// <summary>
-    /// Adds operations to the invocation's last commit that delete the records of the locks held in
-    /// the given partition.
+    /// Makes the invocation's last commit release the locks in the given partition by deleting
+    /// their records.
     /// </summary>
     public void AppendReleases(Commit commit, PartitionId partition)
     {

@@ -46,8 +46,9 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // The key was read before, and the first mark normally stays. A Present mark is
-            // replaced, because it has no revision and the new mark may have one.
+            // If a key is read twice, keep the state from the first read. The exception is Present,
+            // which only says that the key exists. The second read may be more precise and include
+            // a revision.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

@@ -69,8 +69,8 @@ internal sealed class LiveLog : ILogSink, IAsyncDisposable
 
     /// <summary>
     /// Holds back an app's log entries until the returned object is disposed. No entry waits longer
-    /// than <see cref="MaxHoldDuration"/>. Failures are not held back. For example, the error of a
-    /// failed reload appears before the last output of the process.
+    /// than <see cref="MaxHoldDuration"/>. Failures are never held back, so the error of a failed
+    /// reload appears before the app's held output.
     /// </summary>
     public IDisposable Hold(string app)
     {

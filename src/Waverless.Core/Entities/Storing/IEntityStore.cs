@@ -13,7 +13,7 @@ internal interface IEntityStore
 
     /// <summary>
     /// Returns the index state of an entity type. The state may come from a cache and be outdated.
-    /// Use the state as a commit condition, so that the commit fails in that case.
+    /// Use the state as a commit condition, so that the commit fails if the state is outdated.
     /// </summary>
     ValueTask<IndexState> ExpectStateAsync(KvKey key) => IndexState.ReadAsync(this, key);
 

@@ -53,9 +53,9 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
 
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
     /// <remarks>
-    /// Normally, the result is the node's maximum delay. That delay is tuned for the node's number of
-    /// attempts, and can be too long for a rule with its own number of attempts. For such a rule, the
-    /// result is at most <see cref="DefaultMaxDelay"/>.
+    /// The result is normally the node's maximum delay, which is tuned for the node's attempt
+    /// limit. That delay can be too long for a rule that sets its own attempt limit, so such a rule
+    /// gets at most <see cref="DefaultMaxDelay"/>.
     /// </remarks>
     private TimeSpan GetMaxDelay(RetryRule rule) =>
         rule.Attempts is not null && longest > DefaultMaxDelay ? DefaultMaxDelay : longest;

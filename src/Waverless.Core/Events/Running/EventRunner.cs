@@ -73,8 +73,8 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            // The function is not deployed. Handle only the first event of each ordering key, and
-            // return the other events to the lane.
+            // The function is not deployed. Fail or postpone the first event of each ordering key,
+            // and return the later events to the lane.
             foreach (var group in WindowGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);

@@ -52,8 +52,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
             };
         }
 
-        // The change log shows no change of the key up to the requested time. If the current value
-        // is older than the log, the key may already have had this value at the requested time.
+        // The change log has no entry for the key up to the requested time. Return the current
+        // value if it is older than the log and is known to have existed at the requested time.
         if (
             now.Found
             && now.Number <= found.Floor
