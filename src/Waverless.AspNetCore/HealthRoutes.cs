@@ -38,10 +38,10 @@ internal static class HealthRoutes
     /// except for fallback routes.
     /// </summary>
     /// <remarks>
-    /// The path is mapped as a constrained route parameter, so the host's literal routes win. A high
-    /// <c>Order</c> lets the host's routes with parameters win too. With
-    /// <see cref="WaverlessHttpOptions.OwnsRoot"/>, <c>Order</c> is 0 instead. Otherwise, the route
-    /// <c>/{app}</c> would capture <c>/health</c>.
+    /// This route has a low priority because of its high <c>Order</c>. With
+    /// <see cref="WaverlessHttpOptions.OwnsRoot"/>, <c>Order</c> must be 0, or the route
+    /// <c>/{app}</c> would capture <c>/health</c>. The host's literal <c>/health</c> route still wins
+    /// in that case, because this route uses a parameter instead of a literal.
     /// </remarks>
     private static void MapAll(IEndpointRouteBuilder routes, WaverlessHttpOptions options)
     {

@@ -53,8 +53,8 @@ internal static class OwnRoutes
     /// request but not its HTTP method.
     /// </summary>
     /// <remarks>
-    /// The list is empty if any route matches both the path and the method. Such a request was
-    /// rejected by a route constraint, so 405 would be the wrong status.
+    /// The list is empty if any route matches both the path and the method. In that case, a route
+    /// constraint rejected the request, so 405 would be the wrong status.
     /// </remarks>
     public static IReadOnlyCollection<OwnRoute> FindOthers(
         IEnumerable<OwnRoute> own,

@@ -11,9 +11,9 @@ namespace Waverless.Invocations;
 /// at a time. The host cannot be used after the invocation has ended.
 /// </summary>
 /// <remarks>
-/// A refused call throws <see cref="InvocationRefusedException"/>. Its status becomes the status of
-/// the invocation, unless the function handles the exception. A runtime without exceptions ends its
-/// guest with a trap.
+/// A refused call throws <see cref="InvocationRefusedException"/>. If the function does not catch the
+/// exception, the invocation ends with the exception's status. If the runtime does not support
+/// exceptions, it stops the function with a trap.
 /// </remarks>
 public interface IInvocationHost
 {

@@ -24,8 +24,8 @@ internal interface IStoreIdentity
     /// this method directly after opening the engine.
     /// </summary>
     /// <remarks>
-    /// A partition that replaces a lost one must not repeat the old revision numbers. For example,
-    /// other nodes would mistake its messages for duplicates.
+    /// A partition that replaces a lost one must not repeat the old revision numbers. Repeated
+    /// numbers would, for example, make other nodes mistake new messages for duplicates.
     /// </remarks>
     void UseTimeBasedRevisions();
 }

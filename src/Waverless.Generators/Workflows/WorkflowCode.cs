@@ -185,8 +185,9 @@ internal sealed class WorkflowCode
     /// delegate is added to the call graph if its caller is known.
     /// </summary>
     /// <remarks>
-    /// A local variable that holds the delegate counts as its caller. A delegate stored in a field
-    /// has no known caller, so it is ignored.
+    /// Local variables are nodes in the call graph too: <c>Action a = Foo;</c> adds an edge from
+    /// <c>a</c> to <c>Foo</c>. A delegate that is stored in a field is ignored, because its callers
+    /// are unknown.
     /// </remarks>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {

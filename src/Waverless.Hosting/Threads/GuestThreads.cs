@@ -17,7 +17,8 @@ namespace Waverless.Hosting.Threads;
 /// <item>Parked: idle.</item>
 /// <item>Lookout: active, and spins for up to <see cref="SpinDuration"/> to take new work.</item>
 /// </list>
-/// Permits pass directly to woken threads, so none is free while a thread is resuming or yielding.
+/// A released permit goes directly to the next thread. A permit is therefore never free while a
+/// resuming or yielding thread needs one.
 /// </remarks>
 /// <param name="threadsMax">Maximum number of threads.</param>
 /// <param name="permits">Maximum number of threads that compute at the same time.</param>
@@ -294,8 +295,7 @@ internal sealed class GuestThreads(int threadsMax, int permits, TimeSpan? idleTi
     }
 
     /// <summary>
-    /// Returns whether queued work runs next. False if no work is queued or a yielding thread is
-    /// next. Has no side effects.
+    /// Returns true if work is queued and it is not a yielding thread's turn. Has no side effects.
     /// </summary>
     private bool IsNewWorkNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_wasWorkLast);

@@ -18,9 +18,8 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// Registry of functions. A function has one record for each state in which it has ever had
-    /// events. The record for ready events also stores where reads start, with one position per
-    /// priority.
+    /// Registry of the functions that have ever had events. There is one record per function and
+    /// event state. For ready events, the registry also stores one read cursor per priority.
     /// </summary>
     Functions = 4,
 

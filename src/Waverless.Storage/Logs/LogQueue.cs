@@ -226,8 +226,8 @@ internal sealed class LogQueue(
 
     /// <summary>
     /// Reports a commit group's events to the commit listener early, before the log confirms the
-    /// group. Does not report them yet if the group forbids early reporting or an earlier group is
-    /// still unreported.
+    /// group. The report is postponed if the group forbids early reporting or if an earlier group has
+    /// not been reported yet.
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {

@@ -1,9 +1,9 @@
 namespace Waverless.Wasm.Modules;
 
 /// <summary>
-/// Explains why Wasmtime rejected a module: names the disabled feature and suggests a fix. The
-/// feature is recognized from Wasmtime's error text, which is the only source. Tests detect changes
-/// to that text.
+/// Explains why Wasmtime rejected a module: names the disabled feature and suggests a fix. Wasmtime
+/// reports the feature only in its error message, so this class searches the message. Tests detect
+/// changes to the wording.
 /// </summary>
 internal static class DisabledFeature
 {

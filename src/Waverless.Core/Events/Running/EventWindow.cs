@@ -104,8 +104,7 @@ internal sealed class EventWindow
     public string? FailureAt(int index) => _failures[index];
 
     /// <summary>
-    /// Returns whether an event succeeded. Returns false if the event itself or an earlier event with
-    /// the same ordering key failed.
+    /// Returns true unless the event or an earlier event with the same ordering key has failed.
     /// </summary>
     public bool Succeeded(int index) =>
         index == AllEvents || (_failures[index] is null && !_isBlocked[index]);

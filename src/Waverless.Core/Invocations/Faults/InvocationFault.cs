@@ -48,9 +48,9 @@ internal static class FaultyRun
     }
 
     /// <summary>
-    /// Simulates a crash after the commit by replacing a successful result with an error. An
-    /// invocation whose commit has completed its event still succeeds, because an error would run the
-    /// event again.
+    /// Simulates a crash after the commit by replacing a successful result with an error. The result
+    /// is kept if the commit has already marked the triggering event as processed. An error would
+    /// make that event run again.
     /// </summary>
     public static async ValueTask<FunctionOutcome> LoseResultAsync(
         ValueTask<FunctionOutcome> ending,

@@ -17,8 +17,8 @@ internal struct HostTraffic
     /// <summary>Records that the invocation read a value.</summary>
     /// <param name="bytes">Length of the value.</param>
     /// <param name="mayTravel">
-    /// Whether the triggering event can carry the value to another node. If true, and the read is the
-    /// invocation's first store access, no round trip is counted.
+    /// Whether the value can be sent together with the triggering event. Reading such a value does
+    /// not count as a network round trip if it is the invocation's first store access.
     /// </param>
     public void RecordRead(int bytes, bool mayTravel)
     {

@@ -198,8 +198,8 @@ internal sealed class RunStatistics
     }
 
     /// <summary>
-    /// Gives a function its own time series. The number of series is limited. At the limit, the
-    /// function replaces the least busy function, but only if it is at least twice as busy.
+    /// Gives a function its own time series. The number of series is limited. At the limit, the least
+    /// busy function loses its series, but only if the new function is at least twice as busy.
     /// </summary>
     private void Rank(FunctionRuns runs)
     {

@@ -7,8 +7,8 @@ using System.Text.Json;
 namespace Waverless.Invocations.Idempotency;
 
 /// <summary>
-/// Hashes used to compare two payloads. The order of JSON properties and white space are ignored,
-/// because they can change when a client retries.
+/// Hashes used to compare two payloads. The comparison ignores white space and property order in
+/// JSON, because they can change when a client retries.
 /// </summary>
 /// <param name="Exact">SHA-256 hash of the bytes.</param>
 /// <param name="Normalized">

@@ -115,8 +115,8 @@ public enum CommitTag : byte
     Cursor = 52,
 
     /// <summary>
-    /// Erases the old values of <c>Key</c> and its index entries from the change log. The revision
-    /// range is from <c>Number</c> (exclusive) to <c>Position.Revision</c> (inclusive).
+    /// Erases old values from the change log, both for <c>Key</c> and for the key's index entries.
+    /// Applies to the revisions after <c>Number</c>, up to and including <c>Position.Revision</c>.
     /// </summary>
     Forget = 53,
 }

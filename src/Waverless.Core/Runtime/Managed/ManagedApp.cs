@@ -8,15 +8,15 @@ namespace Waverless.Runtime.Managed;
 /// <summary>Runs the delegates of an app. Thread-safe.</summary>
 /// <remarks>
 /// <para>
-/// A delegate runs on the caller's thread until its first asynchronous wait. When the deadline
-/// passes or the caller cancels, the delegate's token is cancelled and the invocation ends, even if
-/// the delegate ignores the token. Such a delegate may continue to run, but it can no longer use
-/// the platform or its services. The number of these delegates is limited.
+/// A delegate runs on the caller's thread until its first asynchronous wait. When the deadline passes
+/// or the caller cancels, the delegate's token is cancelled and the invocation ends, even if the
+/// delegate ignores the token. The delegate is then abandoned: it may keep running, but it can no
+/// longer use the platform or its services. The number of abandoned delegates is limited.
 /// </para>
 /// <para>
-/// The invocation does wait for the delegate in two cases. First, the delegate blocks its thread:
-/// .NET cannot abort such a delegate. Second, an event started the delegate: waiting past the
-/// deadline prevents a retry of the event from running at the same time.
+/// Two cases are different. If the delegate blocks its thread, the invocation waits, because .NET
+/// cannot abort a thread. If the delegate handles an event, the invocation waits past the deadline,
+/// so that a retry of the event does not run at the same time.
 /// </para>
 /// </remarks>
 internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction[] functions)

@@ -78,8 +78,9 @@ internal sealed class ClockCorrection(
     /// Returns the corrected state of an interval timer, or null if no correction is needed.
     /// </summary>
     /// <remarks>
-    /// The corrected schedule must not repeat times that fired while the clock was ahead. If the
-    /// old and new schedules line up, the new schedule is therefore shifted by 1 ms.
+    /// The timer has already fired for some future times while the clock was ahead. It must not fire
+    /// for the same times again. If the corrected schedule would contain those times, this method
+    /// shifts the schedule by 1 ms.
     /// </remarks>
     private TimerRecord? CorrectInterval(TimerRecord timer, long intervalMs)
     {
@@ -104,8 +105,8 @@ internal sealed class ClockCorrection(
             return next;
         }
 
-        // When the clock jumped ahead, the timer missed some occurrences. Its misfire policy
-        // determined which of them fired.
+        // The clock jumped past some occurrences. Use the timer's misfire policy to find out which of
+        // them fired.
         var policy = timer.When.Misfire;
         var lastMax = policy == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
         var first = schedule.Due(next, note.FirstMs, lastMax).Last[0];
