@@ -234,8 +234,9 @@ internal sealed class RoutedEngine(
             return await GetRemoteAsync(p, key, how, into, ct);
         }
 
-        // The caller's buffer already contains the local value, so read into a separate buffer and compare
-        // revisions.
+        // The local value may be outdated, but it is already in the caller's buffer. Read the new
+        // owner's value into a separate buffer, and keep the local value only if both have the same
+        // revision.
         var again = await GetRemoteAsync(p, key, how, new ArrayBufferWriter<byte>(), ct);
         return again.Number == read.Number
             ? read

@@ -7,9 +7,9 @@ namespace Waverless.Locks;
 /// waits. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A wait is considered only if two consecutive checks have found it, because a function can
-/// release a lock while it waits for a response. The detector does not run while no invocation is
-/// waiting.
+/// The detector considers only waits that last for two consecutive checks. A brief cycle may resolve
+/// itself, because a function can release a lock while it is still waiting. Checks run only while an
+/// invocation is waiting.
 /// </remarks>
 /// <param name="time">Clock of the node.</param>
 /// <param name="scheduler">Runs the checks.</param>
@@ -29,8 +29,8 @@ internal sealed class DeadlockDetector(
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Number of local deadlock checks per cluster-wide check. The checks are counted from the start
-    /// of the oldest wait.
+    /// Number of local deadlock checks per cluster-wide check. A cluster-wide check is due whenever
+    /// the oldest wait has lasted for a multiple of this number of checks.
     /// </summary>
     public const int ChecksPerCluster = 4;
 

@@ -14,8 +14,8 @@ internal static class MemoryLimit
     // Version 1 of control groups uses a number near 2^63 for "no limit".
     private const long None = 1L << 60;
 
-    // Read only once, when the process starts, because the node needs the limit four times a second. The
-    // garbage collector also reads the limit only once.
+    // The limit is cached, because the node needs it four times a second. Like the garbage collector,
+    // the node ignores later changes to the limit.
     private static readonly long? _ofGroup = OfThisProcess();
 
     /// <summary>Available memory in bytes. Null if unknown.</summary>

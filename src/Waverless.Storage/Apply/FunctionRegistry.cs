@@ -8,8 +8,8 @@ namespace Waverless.Storage.Apply;
 /// stored entries to find pending events without scanning tombstones. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// There is one entry per function and event state. Ready events have one entry per priority, with a
-/// cursor at the first ready event. A cursor only moves forward.
+/// A function has one entry per priority for its ready events, and one entry for each other event
+/// state. An entry for ready events holds a cursor at which reads start. A cursor only moves forward.
 /// </remarks>
 internal sealed class FunctionRegistry
 {

@@ -110,8 +110,8 @@ internal sealed class LogScan
             return;
         }
 
-        // The sequence numbers have no gap, so any earlier damage lost no changes and can be
-        // ignored. A failed write can leave such harmless damage.
+        // The sequence numbers have no gap, so no change is missing and any earlier damage is
+        // harmless. A failed write can leave such damage.
         DamagedFile = null;
         Last = Math.Max(Last, last);
     }

@@ -6,10 +6,13 @@ namespace Waverless.Wasm.Original;
 
 /// <summary>
 /// Decodes a batch of the original Waverless ABI: an array <c>[count, op...]</c> of little-endian
-/// 32-bit integers. A SET has 5 integers, a GET 4, a DELETE 3 and a LOCK 5. The original guest
-/// library writes 4 integers for an unlock, but the original host reads 5. The decoder therefore
-/// assumes 5, and tries 4 if the operations do not fill the array exactly.
+/// 32-bit integers. A SET has 5 integers, a GET 4, a DELETE 3 and a LOCK 5.
 /// </summary>
+/// <remarks>
+/// The length of an unlock is ambiguous: the original guest library writes 4 integers, but the
+/// original host reads 5. The decoder tries 5 first. If the batch is then invalid, the decoder tries
+/// 4.
+/// </remarks>
 internal static class BatchDecoder
 {
     /// <summary>Maximum number of operations in one batch.</summary>

@@ -7,9 +7,9 @@ using Waverless.Runtime;
 namespace Waverless.History;
 
 /// <summary>
-/// Collects the changes of a dry run. The function reads real data, but its final commit is
-/// recorded here and not applied. The function must not change anything on the platform before that
-/// commit.
+/// Collects the changes of a dry run. The function reads real data, but its final commit is recorded
+/// here and not applied. Platform operations that would take effect before that commit throw an
+/// exception.
 /// </summary>
 /// <param name="app">Name of the function's app.</param>
 internal sealed class CommitPreview(string app)

@@ -59,9 +59,9 @@ internal sealed partial class WorkflowRun
 
     /// <summary>Returns whether cancellation prevents a step of this kind from starting.</summary>
     /// <remarks>
-    /// Change and version markers always run. Writes also run, unless the cancellation has abandoned
-    /// the running calls. The workflow awaits neither markers nor writes, so it would not notice a
-    /// skipped one.
+    /// Cancellation lets writes, change markers and version markers run. The workflow does not await
+    /// these steps, so it would not notice if they were skipped. There is one exception: a
+    /// cancellation that abandons the running calls also stops writes.
     /// </remarks>
     private bool IsStopped(HistoryKind kind) =>
         kind switch
