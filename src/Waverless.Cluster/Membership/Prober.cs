@@ -88,9 +88,9 @@ internal sealed class Prober(
     /// Responds to a ping. <paramref name="sender"/> is this node's record of the pinging node.
     /// </summary>
     /// <remarks>
-    /// If the record says that the pinging node is not alive, the response includes the record, so
-    /// that the pinging node can refute it. The response also includes a record whose boot number
-    /// is higher than the ping's.
+    /// The response includes this record if it contradicts the ping, so that the pinging node can
+    /// react. A record contradicts the ping if it has a higher boot number or says that the pinging
+    /// node is not alive.
     /// </remarks>
     public void OnPing(MembershipMessage ping, MemberRecord? sender) =>
         messenger.Send(
@@ -269,8 +269,8 @@ internal sealed class Prober(
             || !entry.IsPresent
         )
         {
-            // Since the probe was sent, the node has restarted, has refuted a suspicion, or was
-            // marked as down or as having left.
+            // The probe is outdated. In the meantime, the target has restarted, refuted a suspicion,
+            // left the cluster or been marked as down.
             return;
         }
 

@@ -1,8 +1,8 @@
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Limits how long a call keeps trying to reach a node. An attempt that reaches a node but then fails
-/// restarts the time limit.
+/// Limits how long a call keeps trying to reach a node. If an attempt fails after reaching a node, the
+/// time limit starts again.
 /// </summary>
 internal sealed class ReachBudget(TimeProvider time)
 {

@@ -291,8 +291,8 @@ public sealed partial class WorkflowContext
     /// </summary>
     /// <param name="current">Version with which new workflows begin.</param>
     /// <param name="oldest">
-    /// Oldest version that the code still contains. Workflows whose version the code does not contain enter
-    /// the state <see cref="WorkflowState.NeedsAttention"/>.
+    /// Oldest version that the code still supports. If a workflow began with an unsupported version,
+    /// it enters the state <see cref="WorkflowState.NeedsAttention"/>.
     /// </param>
     /// <returns>The version. 1 if the workflow began before the code called this method.</returns>
     /// <exception cref="ArgumentOutOfRangeException">

@@ -129,8 +129,9 @@ internal sealed class CallRun(
     /// <summary>Converts the result from a process to an invocation result.</summary>
     /// <remarks>
     /// Some statuses, such as overload, cause a retry that does not count as an attempt. A function
-    /// could use them to be retried forever. It may therefore return only those that it received from
-    /// the node during this call. Otherwise, the invocation fails.
+    /// that always returned such a status would be retried forever. The node therefore accepts the
+    /// status only if it rejected a request of this call with the same status. Otherwise, the
+    /// invocation counts as an ordinary failure.
     /// </remarks>
     private InvocationResult ConvertResult(Result result, ProcessCall running)
     {

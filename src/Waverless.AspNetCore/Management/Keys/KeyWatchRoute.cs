@@ -78,9 +78,9 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
             seen = now.Number;
         }
 
-        // A start revision needs the store's incarnation, which is unknown if another node owns the
-        // partition. In that case, watch from the start of the change log. The loop skips the old
-        // changes.
+        // Start after the current revision if this node owns the partition. Otherwise, start at the
+        // beginning of the change log: a revision includes the store's incarnation, and this node does
+        // not know the owner's. The loop skips the old changes.
         var after =
             node.Cluster?.Homes.IsServed(partition) == false
                 ? default

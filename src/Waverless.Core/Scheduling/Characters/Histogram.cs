@@ -35,8 +35,8 @@ internal sealed class Histogram
     }
 
     /// <summary>
-    /// Returns the value that the given share of all values does not exceed. Returns 0 if there are
-    /// no values.
+    /// Returns an approximate quantile. For example, a share of 0.95 gives the 95th percentile.
+    /// Returns 0 if there are no values.
     /// </summary>
     public float Quantile(double share)
     {
