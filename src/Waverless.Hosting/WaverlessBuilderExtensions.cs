@@ -61,8 +61,8 @@ public static class WaverlessBuilderExtensions
     ) => builder.Add(FunctionRegistration.ForDelegate(address, handler, configure));
 
     /// <summary>
-    /// Adds a typed client for functions as a scoped service. Generated code adds the clients of its
-    /// assembly.
+    /// Adds a typed function client as a scoped service. The generated method
+    /// <c>AddGeneratedFunctions()</c> calls this method for each client in the assembly.
     /// </summary>
     /// <typeparam name="T">Class with <see cref="FunctionClientAttribute"/>.</typeparam>
     /// <param name="builder">The node's builder.</param>

@@ -8,8 +8,8 @@ namespace Waverless.Testing;
 internal sealed class IdleWait(TestSession session, Node node)
 {
     /// <summary>
-    /// Time without any progress after which a function that has set a timer counts as waiting for
-    /// that timer.
+    /// If the node makes no progress for this long and a function has set a timer, the function is
+    /// assumed to be waiting for the timer.
     /// </summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(50);
 
@@ -64,8 +64,9 @@ internal sealed class IdleWait(TestSession session, Node node)
             var end = session.Clock.GetUtcNow() + by;
             while (session.Clock.TryMoveToNext(end))
             {
-                // The node's own timers fire every second. Waiting for the node to become idle is
-                // necessary only if an application timer has fired or new work has started.
+                // Wait for the node to become idle only if an application timer has fired or new work
+                // has started. The node's own timers fire every second, so waiting after each of them
+                // would be slow.
                 var changes = session.Activity.Changes;
                 var isOfApplication = session.Clock.FireDue();
                 var hasStarted = changes != session.Activity.Changes && !session.Activity.IsIdle;

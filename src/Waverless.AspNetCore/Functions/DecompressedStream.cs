@@ -123,8 +123,8 @@ internal sealed class DecompressedStream : ReadStream
 }
 
 /// <summary>
-/// Passes a compressed body to its decompressor and helps to detect truncation. It records whether
-/// the decompressor read past the end of the body, and can then supply extra bytes as a test.
+/// Passes a compressed body to its decompressor and records whether the decompressor read past the
+/// end. Extra bytes can then be appended to check whether the body was truncated.
 /// </summary>
 internal sealed class CompressedStream(Stream body) : ReadStream
 {

@@ -84,8 +84,9 @@ internal sealed class MembershipProtocol
         _self.HasLeft && _leaveAcks.Count >= Math.Min(2, _table.Present);
 
     /// <summary>
-    /// The seed nodes. This node contacts any seed that is missing from its membership view. A seed
-    /// stays in the view even while it is down.
+    /// The nodes through which this node joins the cluster. This node keeps contacting the seeds
+    /// until all of them are in its membership view. Unlike other members, a seed is never removed
+    /// from the view after it goes down or leaves.
     /// </summary>
     public ImmutableArray<NodeAddress> Seeds
     {
@@ -276,8 +277,8 @@ internal sealed class MembershipProtocol
 
     /// <summary>Raises this node's boot number if a ping expects a higher one.</summary>
     /// <remarks>
-    /// Such a ping was meant for an earlier process of this node, which had a higher boot number. The
-    /// ping reached the current process at the same address, so the earlier process has ended.
+    /// A higher number means that the ping was meant for an earlier process of this node. That
+    /// process must have ended, because the current process now receives pings at its address.
     /// </remarks>
     private void RaiseBootIfEnded(ulong boot)
     {

@@ -131,8 +131,9 @@ internal sealed class ShardKeeper(
     /// </item>
     /// </list>
     /// <para>
-    /// Before the call, this node must register and then read the current map. Registering makes
-    /// earlier moves fail, so they cannot assign a deleted partition to this node.
+    /// Before the call, this node must register in the metadata and then read the current map. The
+    /// registration is a fence: it aborts all unfinished moves to or from this node. Without the
+    /// fence, such a move could assign a partition to this node after the copy was deleted.
     /// </para>
     /// </remarks>
     private async Task DeleteForeignAsync(PlacementMap remembered)

@@ -18,8 +18,8 @@ internal interface IThreadWork
 internal interface IGuestThreads
 {
     /// <summary>
-    /// Maximum number of guests that run at once. Each running guest thread holds one of these
-    /// processor permits.
+    /// Number of processor permits. A guest thread needs a permit to run, so this number limits how
+    /// many guests run at once.
     /// </summary>
     int Slots => 1;
 

@@ -65,9 +65,9 @@ public sealed class EntityType<T>
     internal ImmutableArray<EntityIndex<T>> Indexes { get; }
 
     /// <summary>
-    /// Lists the type's index names. If the type has a migration, the list ends with the entity
-    /// version, such as <c>#2</c>. <see cref="IndexState"/> stores the same list once all stored
-    /// entities are indexed and migrated.
+    /// Names of the type's indexes, followed by the entity version if the type has a migration. An
+    /// example of a version is <c>#2</c>. The list is saved in <see cref="IndexState"/> once all
+    /// stored entities are indexed and migrated.
     /// </summary>
     /// <remarks>
     /// The list is computed lazily, because the migration may be initialized after the constructor

@@ -30,8 +30,8 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public string? RequestedBy { get; set; }
 
     /// <summary>
-    /// The remote invocation that requested the lock and the callers that are waiting for that
-    /// invocation. Null if the request did not come from an invocation on another node.
+    /// Call chain of a remote request: the invocation that requested the lock, plus its waiting
+    /// callers. Null if the request did not come from an invocation on another node.
     /// </summary>
     public IReadOnlyList<InvocationRef>? RemoteChain { get; set; }
 

@@ -31,14 +31,14 @@ internal sealed record AdaptiveSettings
     public float DefaultColdStartMs { get; init; } = 50;
 
     /// <summary>
-    /// Assumed share of a node's capacity for calls, from 0 to 1. The scheduler divides this share
-    /// equally among the nodes that can send calls.
+    /// Fraction of a node's capacity that the scheduler assumes is available for calls, from 0 to 1.
+    /// Each node that can send calls gets an equal part of this capacity.
     /// </summary>
     public float Utilization { get; init; } = 0.8f;
 
     /// <summary>
-    /// Share of a node's capacity, from 0 to 1, that the node is assumed to use for events of the
-    /// partitions that it owns.
+    /// Fraction of a node's capacity that the scheduler assumes is available for events from the
+    /// node's own partitions, from 0 to 1.
     /// </summary>
     public float HomeUtilization { get; init; } = 0.8f;
 

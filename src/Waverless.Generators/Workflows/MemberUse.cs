@@ -40,8 +40,7 @@ internal sealed record MemberUse(
                 or "Version";
 
     /// <summary>
-    /// Whether the member can access the workflow context through an argument or through the object
-    /// on which the member is used.
+    /// Whether the member can access the workflow context through its receiver or an argument.
     /// </summary>
     public bool GetsContext => InputTypes.Any(Symbols.HasContext);
 

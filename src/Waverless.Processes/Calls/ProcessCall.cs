@@ -61,8 +61,8 @@ internal sealed class ProcessCall(
     }
 
     /// <summary>
-    /// Notifies the connection that the caller has resumed after awaiting <see cref="Response"/>. Has
-    /// an effect only once, after the response has arrived.
+    /// Notifies the connection that the caller has resumed after awaiting <see cref="Response"/>.
+    /// Does nothing if the response has not arrived, or if the connection was already notified.
     /// </summary>
     public void NotifyResumed()
     {

@@ -39,8 +39,8 @@ internal static class DatabaseFailure
     private static TransactionFailure? Of(PostgresException error) =>
         error.SqlState switch
         {
-            // Not a database failure. The statement was cancelled because the function's deadline
-            // passed or a statement timeout that the function set has expired.
+            // A cancelled statement is not a database failure. Either the function's deadline has
+            // passed, or the function's own statement timeout has expired.
             PostgresErrorCodes.QueryCanceled => null,
             PostgresErrorCodes.SerializationFailure
             or PostgresErrorCodes.DeadlockDetected

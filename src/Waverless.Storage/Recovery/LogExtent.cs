@@ -10,11 +10,12 @@ namespace Waverless.Storage.Recovery;
 /// the last record can be incomplete. Otherwise, any unsynced change may be missing.
 /// </param>
 /// <param name="MayLackCommits">
-/// True if the operating system restarted while the store was open and set to acknowledge commits
-/// without a sync. Acknowledged commits may be missing, and their revisions must not be reused.
+/// True if the operating system restarted while the store was open, and the store did not sync
+/// commits before acknowledging them. Such commits may be missing, and their revisions must not be
+/// reused.
 /// </param>
 /// <param name="Manifest">Expected file number and length of RocksDB's manifest.</param>
-/// <param name="Logs">Numbers of the oldest log files when the extent was recorded.</param>
+/// <param name="Logs">Numbers of the oldest log files that existed when this record was saved.</param>
 internal sealed record LogExtent(
     ulong Last,
     bool IsSameBoot,

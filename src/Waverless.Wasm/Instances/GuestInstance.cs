@@ -7,11 +7,11 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Instances;
 
 /// <summary>
-/// A native store with one instance of a module. Used by one invocation at a time, and always with
-/// the same <see cref="GuestContext"/>.
+/// An instance of a WebAssembly module, with its own Wasmtime store. The instance runs one invocation
+/// at a time and always uses the same <see cref="GuestContext"/>.
 /// </summary>
 /// <remarks>
-/// This type is a struct, so that a new instance per invocation needs no allocation.
+/// This type is a struct to avoid a managed allocation when each invocation gets a new instance.
 /// </remarks>
 internal unsafe struct GuestInstance
 {

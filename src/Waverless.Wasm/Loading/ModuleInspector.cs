@@ -155,8 +155,10 @@ internal sealed class ModuleInspector
     /// Returns whether an export is a program's entry point rather than a function of the app.
     /// </summary>
     /// <remarks>
-    /// A parameterless <c>main</c> is a function of the app if the module imports from <c>env</c>.
-    /// Such a function reports its result through <c>write_result</c> and has no exit code.
+    /// Only <c>main</c> can be an entry point, and only if the module does not export
+    /// <c>allocate</c>. If <c>main</c> has no parameters, the module must also import nothing from
+    /// <c>env</c>. With such imports, <c>main</c> is a function of the app: it reports its result
+    /// through <c>write_result</c> instead of an exit code.
     /// </remarks>
     private bool IsEntryPoint(ModuleExport export) =>
         IsMain(export)

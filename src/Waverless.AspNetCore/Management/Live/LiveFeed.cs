@@ -84,8 +84,8 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // The node is stopping, or its store has failed, which its health check reports.
-            // Clients receive the next successful read.
+            // The node is stopping, or its store has failed. The health check reports a failed store,
+            // so skip this update. Clients get new data when a later read succeeds.
             return [];
         }
     }

@@ -31,8 +31,8 @@ internal sealed class MemberClaims(
     /// <param name="now">The current time.</param>
     /// <param name="claim">The claim.</param>
     /// <param name="accuses">
-    /// Whether the sender may report other nodes as down. False if the sender is itself marked as
-    /// down, because the sender may be the disconnected node.
+    /// Whether to trust the sender's reports that other nodes are down. False if the sender is itself
+    /// marked as down: a disconnected sender would see healthy nodes as down.
     /// </param>
     /// <param name="why">The source of the claim, for the log.</param>
     public void Process(TimeSpan now, MemberRecord claim, bool accuses, string why)

@@ -20,11 +20,12 @@ public sealed record AppPackage(
     public const string FilesFolder = "files/";
 
     /// <summary>
-    /// Whether the package was loaded from the node's store or from a configured folder.
+    /// True if the package may have been accepted earlier, for example because it comes from the
+    /// node's store or a configured folder.
     /// </summary>
     /// <remarks>
-    /// Settings that have no effect normally cause a package to be rejected. In a restored package,
-    /// they only cause warnings, so that an app that was accepted earlier still loads.
+    /// A new package is rejected if it has settings without effect. A restored package only gets
+    /// warnings for these settings, so that a previously accepted app still loads.
     /// </remarks>
     internal bool IsRestored { get; init; }
 

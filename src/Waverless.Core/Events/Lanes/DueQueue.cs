@@ -62,8 +62,8 @@ internal sealed class DueQueue : IDisposable
         List<(FunctionLane Lane, PendingEvent Pending)> due = [];
         lock (_lock)
         {
-            // Check whether the wall clock was set back. The timer measures elapsed time, so the
-            // wall clock should have reached _firesMs by now.
+            // The timer measures elapsed time and was set to fire at _firesMs. If the wall clock
+            // shows an earlier time, the clock was set back.
             var nowMs = AdjustForClock(Math.Max(_seenMs, _firesMs));
             (_timerDueMs, _firesMs) = (long.MaxValue, long.MinValue);
             while (_waiting.TryPeek(out var item, out var dueMs) && dueMs <= nowMs)

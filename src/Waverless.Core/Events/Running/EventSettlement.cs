@@ -168,8 +168,9 @@ internal sealed partial class EventSettlement(
     }
 
     /// <summary>
-    /// Returns whether this node lost the partition before the invocation completed its events. If
-    /// so, the outcome must be ignored, and the new owner runs the events again.
+    /// Returns whether this node has lost the partition and the invocation did not commit the
+    /// completion of its events. If so, the outcome must be ignored, because the new owner runs the
+    /// events again.
     /// </summary>
     private static bool HasMoved(FunctionLane lane, in FunctionOutcome? outcome) =>
         lane.Inbox.Ownership.HasEnded && outcome is not { CompletionCommitted: true };

@@ -76,9 +76,8 @@ internal static class RecordedTarget
     }
 
     /// <summary>
-    /// Masks sensitive fields in a recorded query string. If a masked value also appears in the path,
-    /// it is masked there too. Route values are covered, because they are recorded in the query
-    /// string.
+    /// Masks sensitive values in a recorded query string, and wherever the same values appear in the
+    /// path. Sensitive route values are masked too, because they are recorded in the query string.
     /// </summary>
     public static string Mask(string target, SensitiveFields sensitive)
     {

@@ -37,8 +37,9 @@ internal readonly record struct CommitOrigin(
     public bool IsRoot => Function is null;
 
     /// <summary>
-    /// Whether the commit belongs to a transaction. Such a commit is likely to succeed, because its
-    /// conditions only check that the data read by the transaction is unchanged.
+    /// Whether the commit belongs to a transaction. The node assumes that such a commit will succeed,
+    /// even if it has conditions. The conditions only check that the data is unchanged since the
+    /// transaction read it.
     /// </summary>
     public bool IsTransaction { get; init; }
 

@@ -108,8 +108,8 @@ internal static class WorkflowJson
     }
 
     /// <summary>
-    /// Creates a result from a body and a string that combines the media type with the HTTP status and
-    /// headers.
+    /// Creates a result from a stored response. The string <paramref name="type"/> contains the media
+    /// type, optionally followed by the HTTP status and headers.
     /// </summary>
     public static InvocationResult ResultOf(ReadOnlyMemory<byte> body, string? type)
     {
