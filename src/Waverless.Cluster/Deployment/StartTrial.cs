@@ -11,10 +11,13 @@ internal sealed class StartTrial
     private volatile bool _isOver;
 
     /// <summary>
-    /// Whether the trial has ended on this node. Until then, the deployment ignores this node's
-    /// acknowledgement. The acknowledgement could be left over from an earlier deployment that ran no
-    /// trial.
+    /// Whether the trial start has ended on this node.
     /// </summary>
+    /// <remarks>
+    /// A deployment waits until the nodes acknowledge the new version. This node may still have an
+    /// acknowledgement from an earlier deployment that ran no trial. Its acknowledgement therefore
+    /// counts only after the trial has ended.
+    /// </remarks>
     public bool IsOver
     {
         get => _isOver;

@@ -4,8 +4,8 @@ namespace Waverless.Kv;
 public sealed record KvLimits
 {
     /// <summary>
-    /// Number of bytes by which keys of the system area can be longer than keys of an app. A system
-    /// key can contain a key of the app and a prefix.
+    /// Extra length in bytes that is allowed for system keys. A system key can consist of a prefix
+    /// and an app key, so it needs a higher limit than an app key.
     /// </summary>
     internal const int SystemKeyBytesExtra = 512;
 

@@ -286,9 +286,9 @@ internal sealed class CommitApplier
 
     /// <summary>Deletes an expired key and its entry in the deadline list.</summary>
     /// <remarks>
-    /// <paramref name="o"/> contains the revision that expired. If the key has been rewritten since,
-    /// the key is kept. If the new value also has the same deadline, it still needs the entry, so the
-    /// entry is kept too. Revision 0 means that only the entry is deleted.
+    /// <paramref name="o"/> contains the expired revision, or 0 to delete only the entry. If the
+    /// key has a newer value, the key is kept. The entry is then deleted, unless the newer value
+    /// has the same deadline and still needs it.
     /// </remarks>
     private void Expire(in CommitOperation o)
     {

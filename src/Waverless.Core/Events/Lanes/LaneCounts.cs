@@ -11,8 +11,8 @@ namespace Waverless.Events;
 internal readonly record struct LaneCounts(int Ready, int Postponed, int Delayed)
 {
     /// <summary>
-    /// Estimated size in bytes of the largest of three groups: ready events, postponed events and
-    /// delayed messages.
+    /// Estimated size in bytes. Ready events, postponed events and delayed messages each have their
+    /// own total, and this value is the largest of those totals.
     /// </summary>
     public long Bytes { get; init; }
 

@@ -35,8 +35,8 @@ internal sealed partial class WorkflowRun(
     private string? _compensationCause;
     private long _undoneFromBytes;
 
-    // The range of steps that compensations undo. _lastBegun is the number of the latest step. Adding
-    // the first compensation copies that number to _firstUndone.
+    // Compensations undo a range of steps. The range starts at _firstUndone, the last step before
+    // the first compensation was added. The range ends at _lastBegun, the latest step.
     private long _lastBegun;
     private long? _firstUndone;
 
@@ -410,11 +410,11 @@ internal sealed partial class WorkflowRun(
             ? failure.Message
             : $"{failure.GetType().Name}: {failure.Message}";
 
-    /// <summary>Returns the newest step that is waiting for the named event.</summary>
+    /// <summary>Returns the step that should receive the named event.</summary>
     /// <remarks>
-    /// The workflow may have abandoned older steps with <c>Task.WhenAny</c>. A step counts as newer
-    /// if the workflow had received more inputs when the step began. In a tie, the step that began
-    /// first is returned.
+    /// If several steps are waiting, the newest one wins, because the workflow may have abandoned
+    /// the older ones with <c>Task.WhenAny</c>. However, if steps began with no input between them,
+    /// the first of these steps wins.
     /// </remarks>
     private OpenStep? FindWaitingStep(string name) =>
         _open

@@ -148,8 +148,8 @@ internal sealed class EventReader(IKeyspaceView keyspace, PartitionKeys keys)
     }
 
     /// <summary>
-    /// Returns the highest possible position in a lane. For ready events, each priority has its own
-    /// lane, so the result is the highest position with the lane's priority.
+    /// Returns the highest possible position in a lane. The position of a ready event includes a
+    /// priority, so for ready events the result uses the lane's priority.
     /// </summary>
     private static byte[] LastOf(Lane lane, EventState state)
     {
