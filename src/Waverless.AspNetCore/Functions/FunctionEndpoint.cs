@@ -176,8 +176,8 @@ internal sealed class FunctionEndpoint(
     }
 
     /// <summary>
-    /// Buffers a short request body and then starts the call. Unlike a stream, a buffered body can
-    /// be forwarded without its own connection and resent after a node failure.
+    /// Buffers a short request body and then starts the call. Unlike a stream, a buffered body needs
+    /// no separate connection when the call is forwarded. It can also be resent after a node failure.
     /// </summary>
     private async Task ReceiveAndRunAsync(
         HttpContext context,

@@ -9,9 +9,9 @@ namespace Waverless.History;
 /// <param name="ticksPerSecond">Frequency of the clock that measures run times.</param>
 internal sealed class HistorySampler(long ticksPerSecond)
 {
-    // The estimated 99th percentile of the run time is multiplied by GrowthFactor after a slower run,
-    // and by DecayFactor after any other run. GrowthFactor * DecayFactor^99 is about 1, so the estimate
-    // is stable when 1 run in 100 is slower than the estimate.
+    // These factors adjust the estimate of the 99th percentile after each run. A run that is slower
+    // than the estimate raises the estimate. Any other run lowers it. One increase cancels about 99
+    // decreases, so the estimate settles where 1 run in 100 is slower.
     private const double DecayFactor = 0.999;
     private const double GrowthFactor = 1.104;
 

@@ -108,9 +108,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
 
     /// <summary>
-    /// Adds a job's permanent failure to a commit. For a job that a workflow called, the commit
-    /// gets only a reply to the workflow. For any other job, the commit gets the new status and the
-    /// continuation job, if any.
+    /// Records in a commit that a job has failed permanently. Writes the new status and queues the
+    /// continuation job, if any. If a workflow called the job, only replies to the workflow instead.
     /// </summary>
     public void Failed(
         Commit commit,
@@ -180,9 +179,8 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             : null;
 
     /// <summary>
-    /// Adds a job's success to a commit. For a job that a workflow called, the commit gets only a
-    /// reply to the workflow. For any other job, the commit gets the new status and the
-    /// continuation job, if any.
+    /// Records in a commit that a job has succeeded. Writes the new status and queues the
+    /// continuation job, if any. If a workflow called the job, only replies to the workflow instead.
     /// </summary>
     public void Succeeded(
         Commit commit,

@@ -35,8 +35,9 @@ public readonly record struct SchedulingRequest(
     public long PayloadBytes { get; init; }
 
     /// <summary>
-    /// Current waiting time in milliseconds on the node where the request arrived. This value is more
-    /// recent than the node's load report in the cluster snapshot. Null if it is unknown.
+    /// Time in milliseconds that a new invocation would wait on the node that received the request.
+    /// This value is more recent than the node's load report in the cluster snapshot. Null if the
+    /// time is unknown.
     /// </summary>
     public float? CallerWaitMs { get; init; }
 

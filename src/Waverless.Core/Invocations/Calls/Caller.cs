@@ -42,9 +42,9 @@ internal readonly record struct Caller(
         };
 
     /// <summary>
-    /// Returns the app version in which to look up a called function. Calls within an app stay in
-    /// the caller's version, so that a request never uses two versions. Null for the current
-    /// version.
+    /// Returns the app version in which to look up a called function, or null to use the current
+    /// version. Calls within an app stay in the caller's version, so that a request never uses two
+    /// versions.
     /// </summary>
     public DeployedApp? VersionFor(FunctionAddress callee) =>
         callee.App == Address.App ? App : null;

@@ -78,8 +78,8 @@ public sealed partial class Commit
     internal bool IsRoot { get; set; }
 
     /// <summary>
-    /// Fence for commits that result from running events: this node's ownership of the partition. The
-    /// commit is rejected if that ownership has ended, for example after a partition move. Null if no
+    /// This node's ownership of the partition, used as a fence when the node processes events. The
+    /// commit is rejected if the ownership has ended, for example after a partition move. Null if no
     /// check is needed. Not encoded.
     /// </summary>
     internal PartitionOwnership? Ownership { get; set; }
