@@ -125,7 +125,7 @@ public static class KvStoreExtensions
     /// <param name="ct">Cancels the operation. The key then remains unchanged.</param>
     /// <exception cref="KvWriteException">
     /// The content is longer than <see cref="KvLimits.BlobBytesMax"/>, the app's storage quota is
-    /// exceeded, or the store is full or failed.
+    /// exceeded, or the store is full or has failed.
     /// </exception>
     public static ValueTask<CommitResult> SetBlobAsync(
         this IKvStore store,
@@ -146,7 +146,7 @@ public static class KvStoreExtensions
     /// <param name="ct">Cancels the operation. The key then remains unchanged.</param>
     /// <exception cref="KvWriteException">
     /// The content is longer than <see cref="KvLimits.BlobBytesMax"/>, the app's storage quota is
-    /// exceeded, or the store is full or failed.
+    /// exceeded, or the store is full or has failed.
     /// </exception>
     public static async ValueTask<CommitResult> SetBlobAsync(
         this IKvStore store,

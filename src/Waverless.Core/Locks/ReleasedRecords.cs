@@ -3,9 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Locks;
 
 /// <summary>
-/// Tracks the records that released locks leave behind in one partition. The next commit that takes a
-/// lock deletes these records. If no such commit follows, each record is deleted when its lease
-/// expires.
+/// Tracks the records of released locks in one partition. The next commit that takes a lock deletes
+/// these records. If no such commit follows, each record is deleted when its lease expires.
 /// </summary>
 internal sealed class ReleasedRecords
 {

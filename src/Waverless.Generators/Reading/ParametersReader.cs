@@ -226,8 +226,9 @@ internal static class JsonPayload
 {
     public static Argument Read(IParameterSymbol parameter, JsonTypes json)
     {
-        // For an int? parameter, for example, the JSON context only has to contain int. The parameter
-        // can still be null, because OrElse handles an empty payload without reading JSON.
+        // If the JSON context lacks a nullable type such as int?, read the underlying type (int).
+        // The argument can still be null, because OrElse handles an empty payload without reading
+        // JSON.
         var type = json.Contains(parameter.Type)
             ? parameter.Type
             : ParameterShape.Underlying(parameter.Type)!;

@@ -12,8 +12,8 @@ namespace Waverless.Hosting.Views;
 internal sealed class TimersView(Node node) : INodeView
 {
     /// <summary>
-    /// Maximum number of items to read from each partition. The limit applies once to the timers,
-    /// and once to each function's delayed messages.
+    /// Maximum number of items to read from each partition. The limit applies separately to the
+    /// timers and to each function's delayed messages.
     /// </summary>
     public const int ScannedMax = 1_000;
 

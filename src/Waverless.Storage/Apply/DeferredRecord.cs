@@ -65,8 +65,8 @@ internal static class DeferredRecord
         : default;
 
     /// <summary>
-    /// Returns the counts for one event: one delayed message if the event is delayed, otherwise
-    /// zero. Pass the event's key without the partition prefix.
+    /// Returns how much an event adds to the partition's counts: one message if the event is
+    /// delayed, otherwise nothing. Pass the event's key without the partition prefix.
     /// </summary>
     public static DeferredCounts OfEvent(ReadOnlySpan<byte> key) =>
         !key.IsEmpty && key[0] == (byte)EventState.Delayed ? new(0, 1) : default;

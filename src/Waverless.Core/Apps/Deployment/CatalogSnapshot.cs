@@ -68,9 +68,9 @@ internal sealed class CatalogSnapshot
     }
 
     /// <summary>
-    /// Creates the next snapshot after one app has changed. Each app has an index of the triggers on
-    /// its keys. An index is rebuilt only if it belongs to the changed app, or if the old or new
-    /// version of that app has a trigger in it.
+    /// Creates the next snapshot after one app has changed. Each app has an index of the triggers
+    /// on its keys. This method rebuilds the changed app's index. If the changed app has or had
+    /// triggers on the keys of other apps, their indexes are rebuilt too.
     /// </summary>
     private CatalogSnapshot Next(
         Dictionary<string, DeployedApp> apps,

@@ -7,8 +7,8 @@ internal sealed record DeferredBounds
     public const long MessagesMaxDefault = 1_000_000;
 
     /// <summary>
-    /// Multiplies the limits for commits from functions. For example, if host code can create 1
-    /// million timers, functions can create 10 million.
+    /// Factor by which the limits for functions exceed the limits for host code. For example, if
+    /// host code can create 1 million timers, functions can create 10 million.
     /// </summary>
     public const int ReserveFactor = 10;
 
