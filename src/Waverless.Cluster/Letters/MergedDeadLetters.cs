@@ -18,8 +18,8 @@ internal readonly record struct MergedDeadLetters(
         int limit
     )
     {
-        // End the merged page where the first incomplete page ends. Beyond that id, the merged page
-        // could miss dead letters that a node has not returned yet.
+        // A page has a Next id if its node has more dead letters. Stop merging at the lowest Next
+        // id. Otherwise, the result could skip dead letters that a node has not returned yet.
         var ends = pages.Select(item => item.Page.Next).OfType<DeadLetterId>().ToList();
         var letters = pages
             .SelectMany(item => item.Page.Letters.Select(letter => (item.Node, Letter: letter)))

@@ -7,8 +7,8 @@ internal static class MoveKeys
     public const string Map = "map";
 
     /// <summary>
-    /// Key of a marker that is written when the cluster is created. A missing marker means that the
-    /// metadata was lost and the nodes restored the placement map.
+    /// Key of a marker that identifies the cluster's original metadata. The marker is written only
+    /// when the cluster is created, so it is missing if the nodes have restored lost metadata.
     /// </summary>
     public const string Founded = "founded";
 

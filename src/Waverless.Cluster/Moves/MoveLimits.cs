@@ -22,8 +22,8 @@ internal static class MoveLimits
     public const int RoundsMax = 5;
 
     /// <summary>
-    /// Number of changed records at or below which a move skips its remaining copy rounds. The move
-    /// then stops commits to its shards and copies those records.
+    /// Threshold that ends the copy rounds of a move. When at most this many changed records
+    /// remain, the move stops commits to its shards and copies the remaining records.
     /// </summary>
     public const int TailMax = 512;
 
@@ -72,10 +72,12 @@ internal static class MoveLimits
     public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Minimum interval between increments of <see cref="NodeStateStore.StartCount"/>. The node saves
-    /// the counter in its store and in the metadata. A lower value in the store shows that the data
-    /// folder is an old copy.
+    /// Minimum interval between increments of <see cref="NodeStateStore.StartCount"/>.
     /// </summary>
+    /// <remarks>
+    /// The counter detects a data folder that is an old copy. The node saves the counter in both
+    /// its store and the metadata. In an old copy, the store's value is lower than the metadata's.
+    /// </remarks>
     public static readonly TimeSpan CounterInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>

@@ -119,8 +119,8 @@ public static class FunctionContextWorkflowExtensions
         var batch = new KvBatch();
         if (message.Options.Delay > TimeSpan.Zero)
         {
-            // A workflow needs a status record to receive events and cancellations. A delayed start
-            // would create the record too late, so send an extra message that creates the record now.
+            // The workflow must accept events and cancellations during the delay, and needs a
+            // status record to do so. Send an extra message that creates the record immediately.
             var announce = new WorkflowInput(WorkflowInputKind.Announce);
             batch.Add(
                 message with

@@ -31,10 +31,10 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     public static FunctionParameter[] Of(Delegate function)
     {
-        // Take each parameter's type from the delegate, whose types can be more specific than the
-        // method's. Take its name and attributes from the method.
-        // The method can have one extra parameter at the start, which is skipped. An example is the
-        // "this" parameter of an extension method.
+        // Take the types from the delegate, because they can be more specific than the method's
+        // types. Take the names and attributes from the method. Skip the method's first parameter
+        // if the delegate has already bound it, such as the "this" parameter of an extension
+        // method.
         var wanted = function.GetType().GetMethod("Invoke")!.GetParameters();
         var declared = function.Method.GetParameters();
         var first = declared.Length - wanted.Length;

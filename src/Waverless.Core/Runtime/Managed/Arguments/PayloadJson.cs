@@ -63,8 +63,9 @@ internal static class PayloadJson
 
             if (!Utf8.IsValid(whole))
             {
-                // The deserializer misses invalid UTF-8 for some types. For an HTTP request, TextOf
-                // rejects the payload with an error that names the request's charset.
+                // Reject an HTTP request with invalid UTF-8 here, because the deserializer does not
+                // always detect it. TextOf is called only to throw the error, which names the
+                // request's charset.
                 WebPayload.TextOf(context);
             }
 
