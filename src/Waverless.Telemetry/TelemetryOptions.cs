@@ -22,7 +22,7 @@ public sealed class TelemetryOptions
     /// <c>Logging:Loki:LogLevel</c>.
     /// </summary>
     /// <value>
-    /// Default: null, which means that the address <c>loki: addr</c> in the cluster file applies.
+    /// Default: null, which means that the setting <c>loki: {addr}</c> in the cluster file applies.
     /// </value>
     public Uri? Loki { get; set; }
 

@@ -9,8 +9,8 @@ namespace Waverless.Cli.Shells;
 internal static class CompletionCommand
 {
     /// <summary>
-    /// Completion script for Bash. It calls the tool with the command line to get suggestions. It
-    /// omits the first word, which may be an alias or a path.
+    /// Completion script for Bash. The script passes the typed command line to the tool, which
+    /// returns suggestions. The command name is left out, because it may be an alias or a path.
     /// </summary>
     private const string Bash = """
         _waverless() {

@@ -46,8 +46,8 @@ internal static class CallLimits
     public static readonly TimeSpan OutcomeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Maximum time that a node may be unresponsive while it runs a function past its deadline.
-    /// After this time, the node is considered lost.
+    /// Maximum time that a node may be unresponsive while it runs a function whose deadline has
+    /// passed. After this time, the node is considered lost.
     /// </summary>
     public static readonly TimeSpan UnresponsiveTimeout = TimeSpan.FromMinutes(1);
 }

@@ -3,9 +3,8 @@ using System.Collections.Immutable;
 namespace Waverless.Scheduling;
 
 /// <summary>
-/// The available schedulers by name: the built-in ones and those of the host. A scheduler of the
-/// host replaces a built-in one of the same name, and a later registration replaces an earlier one.
-/// Immutable.
+/// Finds schedulers by name. Contains the built-in schedulers and the custom schedulers that the host
+/// has registered. If names collide, the last registered custom scheduler wins. Immutable.
 /// </summary>
 internal sealed class SchedulerCatalog
 {

@@ -46,9 +46,9 @@ internal sealed class ReadSet(FunctionAddress function)
 
         if (Marks.TryGetValue(key, out var known))
         {
-            // If a key is read twice, keep the state from the first read. The exception is Present,
-            // which only says that the key exists. The second read may be more precise and include
-            // a revision.
+            // If a key is read twice, keep the state from the first read. Replace only the state
+            // Present, which just says that the key exists: the second read may also provide a
+            // revision.
             if (known.Kind == ReadKind.Present)
             {
                 Marks[key] = mark;

@@ -10,7 +10,8 @@ public sealed record WorkflowOptions
     /// is started. In an app with several partitions, the id also selects the partition.
     /// </summary>
     /// <value>
-    /// Up to 200 bytes in UTF-8, without <c>/</c> and control characters. Default: null, for a new id.
+    /// At most 200 bytes in UTF-8. Must not contain <c>/</c> or control characters. Default: null,
+    /// which generates a new id.
     /// </value>
     public string? Id { get; init; }
 

@@ -102,7 +102,8 @@ internal sealed class MapFollower(
 
     /// <summary>
     /// Runs the periodic checks. Restarts the metadata watches if this node is out of sync. Also
-    /// increments the node's start counter, which is used to detect an outdated copy of its store.
+    /// increments the node's start counter at intervals, so that an outdated copy of the node's store
+    /// can be recognized by its lower counter.
     /// </summary>
     public async Task CheckAsync(CancellationToken ct)
     {
@@ -269,9 +270,10 @@ internal sealed class MapFollower(
     {
         if (!homes.TryUpdate(map) && !map.HasSameHistory(homes.Map))
         {
-            // Epochs from different histories cannot be compared, so adopt the new map regardless
-            // of its epoch. Adopting is safe because EnterAsync has checked this node's store for
-            // data loss. A node that has lost data serves nothing unless the loss was accepted.
+            // The two maps have different History ids, so their epochs cannot be compared. Use the
+            // new map regardless of its epoch. The switch is safe, because EnterAsync has checked
+            // this node's store for data loss. A node that has lost data serves nothing unless the
+            // loss was accepted.
             homes.Adopt(map);
         }
 

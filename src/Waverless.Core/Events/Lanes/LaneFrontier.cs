@@ -12,8 +12,8 @@ internal sealed class LaneFrontier
     private readonly SortedList<byte, LaneBand> _bands = [];
     private LaneBand? _latest;
 
-    // Priorities from this number upwards have not been read from disk since the node started. The
-    // value is 256 if all priorities have been read.
+    // Since the node started, no read from disk has reached this priority or a higher priority
+    // number. The disk may hold unknown events with those priorities. 256 if no priority is unknown.
     private int _unknownFrom = byte.MaxValue + 1;
 
     // Priority at which the current read from disk starts.

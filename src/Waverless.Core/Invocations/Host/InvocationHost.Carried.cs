@@ -17,8 +17,9 @@ internal sealed partial class InvocationHost
     {
         runner.Commits.Metrics.RecordGet(Call.Address.App, began, read.Length);
 
-        // The traffic statistics count the round trips that the function would need on another node.
-        // Reading the triggering key may need none, because a small value is sent with the event.
+        // Count the round trips that the function would need if it did not run on the key's owner.
+        // Reading the triggering key may cost no round trip: if the key's value is small, the owner
+        // sends the value with the event.
         var travels = Call.Trigger == TriggerKind.KeySet && _ownKey.Is(key.Span);
         _traffic.RecordRead(read.Length, travels && read.Length <= CarriedValue.BytesMax);
         _ownKey.RecordRead(key.Span, read.Number);
