@@ -95,8 +95,8 @@ public sealed class WarmApps
     internal static ulong HashOf(string app) => FrozenHash.Of(app);
 
     /// <summary>
-    /// Returns the number of warm instances of an app by its hash. Callers compute the hash once
-    /// for all nodes.
+    /// Returns the number of warm instances of an app. Takes the hash of the app's name, so that
+    /// callers can compute the hash once for all nodes.
     /// </summary>
     internal int InstancesOf(ulong hash)
     {

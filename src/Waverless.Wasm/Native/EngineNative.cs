@@ -8,8 +8,8 @@ internal static partial class EngineNative
     private const string Library = NativeLibraryName.Wasmtime;
 
     /// <summary>
-    /// Creates an engine and takes ownership of the configuration. Aborts the process if the
-    /// configuration is not possible on this machine.
+    /// Creates an engine and takes ownership of the configuration. Aborts the process if this
+    /// machine does not support the configuration.
     /// </summary>
     [LibraryImport(Library, EntryPoint = "wasm_engine_new_with_config")]
     internal static partial nint New(nint config);

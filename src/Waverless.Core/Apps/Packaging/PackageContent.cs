@@ -194,8 +194,8 @@ internal sealed class PackageContent(string app, PackageLimits limits)
         && IsManifest(path[(path.LastIndexOf('/') + 1)..]);
 
     /// <summary>
-    /// Returns the package hash as earlier versions of Waverless computed it, ignoring hidden files.
-    /// Null if the package has no hidden files.
+    /// Returns the package hash as earlier versions of Waverless computed it. Those versions
+    /// ignored hidden files. Null if the package has no hidden files.
     /// </summary>
     private string? FormerHash(AppManifest manifest)
     {

@@ -346,9 +346,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Passes the ordering keys of a finished batch to the next waiting events.</summary>
     public void Release(IReadOnlyList<PendingEvent> window)
     {
-        // Several events in a batch can share an ordering key. The first event releases the key, and
-        // the others only clear their flags. Iterate in reverse to clear those flags before the key
-        // is released.
+        // Several events in a batch can share an ordering key. Only the first of them releases the
+        // key. Iterate in reverse, so that the later events are no longer marked as holding the key
+        // when it is released.
         for (var index = window.Count - 1; index >= 0; index--)
         {
             var pending = window[index];

@@ -9,6 +9,6 @@ internal interface IChangeHistory
     /// Returns changes of a key, newest first. The method searches the change log of the whole
     /// partition, so it is too slow for normal reads.
     /// </summary>
-    /// <exception cref="StorageException">The store is closed or failed.</exception>
+    /// <exception cref="StorageException">The store is closed or has failed.</exception>
     KeyChanges ReadChanges(PartitionId p, ReadOnlyMemory<byte> key, in ChangeQuery query);
 }

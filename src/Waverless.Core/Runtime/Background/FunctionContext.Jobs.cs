@@ -9,9 +9,9 @@ public sealed partial class FunctionContext
     /// Reports the progress of a job. Frequent reports are combined, and the method does not wait for
     /// the store. Has no effect if the function does not run as a job.
     /// </summary>
-    /// <param name="value">Progress from 0 to 1. Other values are limited to this range.</param>
+    /// <param name="value">Progress from 0 to 1. Other values are clamped to this range.</param>
     /// <param name="text">
-    /// Text that describes the progress, for example <c>Reading row 400</c>. Longer text is truncated
+    /// Text that describes the progress, for example <c>Reading row 400</c>. The text is truncated
     /// after 1,024 characters. Null for none.
     /// </param>
     public void ReportProgress(double value, string? text = null)

@@ -352,7 +352,7 @@ public sealed partial class FunctionBuilder
     }
 
     /// <summary>
-    /// Declares fields whose values must not appear in the history, in log lines and in error
+    /// Declares fields whose values must not appear in the history, in log lines or in error
     /// messages. Members with <see cref="Waverless.Functions.SensitiveAttribute"/> are declared
     /// automatically.
     /// </summary>
