@@ -4,8 +4,8 @@ using System.Text;
 namespace Waverless.Cli.Terminals;
 
 /// <summary>
-/// Escapes characters that could control a terminal or reorder its text. Operators read payloads,
-/// errors and keys, which can come from untrusted callers.
+/// Escapes characters that could control a terminal or reorder its text. Escaping is needed because
+/// the tool prints payloads, errors and keys that may come from untrusted callers.
 /// </summary>
 internal static class VisibleText
 {

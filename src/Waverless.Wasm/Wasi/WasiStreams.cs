@@ -8,8 +8,8 @@ namespace Waverless.Wasm.Wasi;
 
 /// <summary>
 /// WASI functions for the standard streams. A WASI command module reads the payload from standard
-/// input and writes its result to standard output. All other output is written to the log, including
-/// the standard output of other modules.
+/// input and writes its result to standard output. If the module is not a command, standard output
+/// goes to the log. Standard error always goes to the log.
 /// </summary>
 internal static class WasiStreams
 {

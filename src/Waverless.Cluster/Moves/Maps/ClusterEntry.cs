@@ -57,8 +57,9 @@ internal sealed class ClusterEntry(
 
     /// <summary>
     /// Puts this node into service. If the node's store has lost data, the node stays out of service
-    /// and <see cref="Loss"/> is set. The loss is ignored if the store is in memory. The host's
-    /// settings can also allow a loss, unless the store would reuse revision numbers.
+    /// and <see cref="Loss"/> is set. The node enters service despite the loss if its store is in
+    /// memory, or if the host's settings accept data loss. The settings have no effect if the store
+    /// would reuse revision numbers.
     /// </summary>
     /// <param name="map">The cluster's map.</param>
     /// <param name="wasHere">

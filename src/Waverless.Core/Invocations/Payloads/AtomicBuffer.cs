@@ -99,8 +99,8 @@ internal sealed class AtomicBuffer(FunctionCall call)
     }
 
     /// <summary>
-    /// Returns whether the function's last write of a key set a value. False if the function has
-    /// deleted the key. Null if the function has not written the key.
+    /// Returns true if the function has set the key, false if it has deleted the key, or null if it
+    /// has done neither. Only the last write counts.
     /// </summary>
     public bool? Wrote(KvKey key)
     {

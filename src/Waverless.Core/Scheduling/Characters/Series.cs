@@ -4,8 +4,8 @@ namespace Waverless.Scheduling.Characters;
 internal sealed class Series
 {
     /// <summary>
-    /// Total weight at or below which the recorded values no longer decay, so that functions that rarely run
-    /// keep their statistics.
+    /// Recorded values decay only while their total weight exceeds this threshold. A function that
+    /// rarely runs therefore keeps its statistics.
     /// </summary>
     private const float DecayThreshold = 16;
 
