@@ -16,9 +16,9 @@ internal sealed class FailureDetails
     private readonly bool _areShownToAll;
     private readonly ApiKeys _keys;
 
-    // The management API has its own throttle. A function request may carry a token for the host's
-    // authentication, which counts as a wrong API key here. With a shared throttle, such requests
-    // would lock the caller out of the management API.
+    // This throttle is separate from the management API's throttle. A function request may carry the
+    // host's own authentication token, and this class counts that token as a wrong API key. A shared
+    // throttle would then lock the caller out of the management API.
     private readonly FailedKeyThrottle _throttle;
     private readonly SignIn _signIn;
 

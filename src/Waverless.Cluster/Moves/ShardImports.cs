@@ -253,8 +253,8 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
                 parts.OnStep(which);
 
-                // Send the revision of this node's registration. The source node uses the revision as
-                // a commit condition, so the move fails if this node registers again.
+                // Send the revision of this node's registration. The source node commits the move
+                // only if that revision is unchanged. So the move fails if this node registers again.
                 var reply = new ImportReply { Greeting = parts.Follower.Registration };
                 return new(PeerCodec.Reply(reply));
             }

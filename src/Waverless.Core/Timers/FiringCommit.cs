@@ -23,8 +23,8 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public void Discard(byte[] timer, ulong? number, in ExpiringKey alarm)
     {
-        // Require that the timer is unchanged. A concurrent commit may set the timer again with the
-        // same due time, and its new alarm must not be deleted.
+        // Delete the alarm only if the timer is unchanged. A concurrent commit may set the timer
+        // again with the same due time, and the timer then still needs the alarm.
         if (number is { } read)
         {
             Commit.RequireRevision(timer, read, KeyArea.System);

@@ -7,8 +7,8 @@ public enum WorkflowState
     Running = 0,
 
     /// <summary>
-    /// The code no longer matches the history. The workflow continues when matching code is deployed, or
-    /// with <see cref="IWorkflows.RetryAsync"/>.
+    /// The code no longer matches the history. To continue the workflow, deploy matching code or call
+    /// <see cref="IWorkflows.RetryAsync"/>.
     /// </summary>
     NeedsAttention = 1,
 

@@ -39,8 +39,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
 
     /// <summary>Links the compiled module and prepares its functions for calls.</summary>
     /// <param name="engine">
-    /// Engine that runs the module. The app takes ownership of one reference to the engine. Disposing
-    /// the app releases the reference.
+    /// Engine that runs the module. This object takes ownership of one reference to the engine and
+    /// releases the reference on disposal.
     /// </param>
     /// <param name="module">Compiled module. This object disposes it.</param>
     /// <param name="binding">Description of how the module is called.</param>

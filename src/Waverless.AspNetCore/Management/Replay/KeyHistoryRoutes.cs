@@ -201,8 +201,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
         var batch = new KvBatch();
         if (now.State == PastState.Absent)
         {
-            // Require that the key has not changed since it was read, using a range with only this
-            // key. RequireAbsent is not enough, because it would miss a write followed by a delete.
+            // The key must not have changed since it was read. RequireAbsent would miss a write
+            // followed by a delete, so check a range that contains only this key.
             byte[] next = [.. place.Key.Span, 0];
             var since = Math.Max(now.Seen, now.Number);
             batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);

@@ -237,11 +237,11 @@ internal sealed class MemberClaims(
 internal static class BootConflict
 {
     /// <summary>
-    /// Returns whether the other process has certainly ended: it is marked as down, has left, or used
-    /// this node's current address.
+    /// Returns whether another process with this node's id has certainly ended. A process has ended
+    /// if it is marked as down, if it has left, or if this node now uses its address.
     /// </summary>
     /// <remarks>
-    /// The other process has the same node id and a higher boot number. If it has ended, this node
+    /// Called when the other process has a higher boot number. If that process has ended, this node
     /// raises its own boot number and continues. Otherwise, this node stops.
     /// </remarks>
     public static bool HasEnded(MemberRecord other, MemberRecord self) =>

@@ -56,8 +56,8 @@ internal sealed class ErrorList(string file)
     }
 
     /// <summary>
-    /// Throws an exception if the list contains errors. Used for cluster files, which list the nodes
-    /// of a cluster.
+    /// Throws an exception if the list contains errors. The message refers to the cluster file
+    /// instead of an app manifest.
     /// </summary>
     public void ThrowIfAnyOfCluster()
     {

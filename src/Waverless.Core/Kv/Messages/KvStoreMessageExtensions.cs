@@ -19,7 +19,7 @@ public static class KvStoreMessageExtensions
     /// Delay, priority and keys of the message. If null, the message has normal priority, no delay
     /// and no keys.
     /// </param>
-    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <param name="ct">Cancels the operation, unless the commit has already started.</param>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
     public static ValueTask<CommitResult> EnqueueAsync(
         this IKvStore store,
@@ -44,7 +44,7 @@ public static class KvStoreMessageExtensions
     /// Delay, priority and keys of the message. If null, the message has normal priority, no delay
     /// and no keys.
     /// </param>
-    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <param name="ct">Cancels the operation, unless the commit has already started.</param>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
     public static ValueTask<CommitResult> EnqueueTextAsync(
         this IKvStore store,
@@ -66,7 +66,7 @@ public static class KvStoreMessageExtensions
     /// Delay, priority and keys of the message. If null, the message has normal priority, no delay
     /// and no keys.
     /// </param>
-    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <param name="ct">Cancels the operation, unless the commit has already started.</param>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
     public static ValueTask<CommitResult> EnqueueJsonAsync<T>(
         this IKvStore store,
