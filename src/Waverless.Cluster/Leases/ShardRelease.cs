@@ -166,8 +166,9 @@ internal sealed class ShardRelease(LeaseParts parts)
     }
 
     /// <summary>
-    /// Returns whether a shard can move to another node now. Normally only a loaded shard can move,
-    /// because its locks must be revoked first. If this node is leaving, any shard can move.
+    /// Returns whether a shard can move to another node now. A release revokes the shard's locks,
+    /// which is possible only after the shard is loaded. If this node is leaving, any shard can move,
+    /// loaded or not.
     /// </summary>
     private bool MayRelease(int shard) => IsLeaving || !parts.Owners.IsClosed(shard);
 

@@ -133,8 +133,9 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
         );
 
     /// <summary>
-    /// Replaces the placement map if the given map has a different
-    /// <see cref="PlacementMap.History"/>. Does nothing if the history of either map is 0 (unknown).
+    /// Switches to a placement map from another sequence of maps, regardless of its epoch. Does
+    /// nothing if both maps have the same <see cref="PlacementMap.History"/>, or if either history is
+    /// 0 (unknown).
     /// </summary>
     public void Adopt(PlacementMap map) =>
         TryUpdate(map, static (map, before) => !map.HasSameHistory(before));

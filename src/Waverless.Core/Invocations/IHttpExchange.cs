@@ -14,8 +14,8 @@ internal interface IHttpExchange
     /// <param name="answering">Called when the headers of the response have arrived.</param>
     /// <param name="ct">Aborts the request and the response.</param>
     /// <returns>
-    /// Completed if the whole response was forwarded, regardless of its status code. Otherwise the
-    /// reason for the failure.
+    /// A result with the status <c>Completed</c> if the whole response was forwarded, regardless of
+    /// its HTTP status code. Otherwise, a result that describes the failure.
     /// </returns>
     ValueTask<InvocationResult> ForwardAsync(
         AppServer server,

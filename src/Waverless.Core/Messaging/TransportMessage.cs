@@ -13,9 +13,9 @@ namespace Waverless.Messaging;
 /// completed. The receiver can read it until the handler has completed.
 /// </param>
 /// <param name="Timeout">
-/// Maximum time that the sender waits for a reply. The receiver's token is then cancelled. Null for
-/// the default of the transport. This is a duration, so the clocks of the nodes do not have to
-/// agree.
+/// Maximum time that the sender waits for a reply. Null for the default of the transport. When the
+/// timeout expires, the receiver's cancellation token is cancelled. The timeout is a duration, so the
+/// nodes do not need synchronized clocks.
 /// </param>
 /// <param name="Trace">The trace context. The default value means that there is none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -170,7 +170,7 @@ internal sealed class HeldLocks(FunctionRunner runner) : ICommitGuard
     }
 
     /// <summary>
-    /// Returns a lock whose release is still pending, so that the function can use it again. Null if
+    /// Takes back a lock that the function has unlocked but that is not released yet. Returns null if
     /// there is no such lock.
     /// </summary>
     /// <remarks>

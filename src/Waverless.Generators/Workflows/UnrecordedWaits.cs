@@ -109,8 +109,8 @@ internal static class UnrecordedWaits
             return false;
         }
 
-        // If the variable is used in a loop, search the whole loop, because an await later in the
-        // loop runs before the use in the next iteration.
+        // If the variable is used in a loop, search the whole loop. An await at the end of the loop
+        // runs before the next iteration uses the variable.
         var loop = variable
             .Ancestors()
             .LastOrDefault(one =>

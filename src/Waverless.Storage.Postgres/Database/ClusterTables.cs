@@ -72,8 +72,8 @@ internal static class ClusterTables
         return (cluster.Name, cluster.Authority);
     }
 
-    // Lets the caller skip the CREATE statements if the tables exist. Those statements wait for all
-    // running commits, even if there is nothing to create.
+    // Returns whether the tables exist, so that the caller can skip the CREATE statements. Those
+    // statements wait for all running commits, even if there is nothing to create.
     private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         await using var find = PostgresLog.Command(connection, Schema.Exists);

@@ -13,8 +13,8 @@ internal sealed class ServingLane : IFrameSink
     private const int PooledMax = 256;
 
     /// <summary>
-    /// Threshold for batching. Replies may be batched while at least this many other requests are
-    /// running. Below the threshold, each reply is written immediately.
+    /// A reply may be batched if at least this many other requests are running. With fewer running
+    /// requests, the reply is written immediately.
     /// </summary>
     private const int UnbatchedMax = 1;
 

@@ -27,9 +27,9 @@ internal sealed class DeadlineSource : IDisposable
     // late callback of one invocation cannot affect the next invocation.
     private long _state;
 
-    // Time at which the timer fires, or MaxValue if the timer is not set. The timer stays set between
-    // invocations: most invocations finish before their deadline, and the next deadline is usually
-    // later.
+    // Time at which the timer fires, or MaxValue if the timer is not set. The timer stays set after
+    // an invocation. The next deadline is usually later, so the next invocation rarely has to change
+    // the timer.
     private long _alarm = long.MaxValue;
 
     public DeadlineSource(TimeProvider time, ILogger log)
