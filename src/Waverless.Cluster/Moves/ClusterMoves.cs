@@ -151,8 +151,9 @@ internal sealed class ClusterMoves
                 await Task.Delay(MoveLimits.SweepInterval, _parts.Time, _parts.Stopping);
                 if (_parts.Members.IsReplaced)
                 {
-                    // Another process has taken over this node's id. Skip the cleanup: it can
-                    // register the node again, which would make the other process's shard moves fail.
+                    // Another process has taken over this node's id, so stop cleaning up. A cleanup
+                    // can register the node again, and the other process's shard moves would then
+                    // fail.
                     return;
                 }
 
@@ -206,8 +207,8 @@ internal sealed class ClusterMoves
         }
         catch (OperationCanceledException)
         {
-            // This node stopped before it could mark itself as left. If it has no shards, a node that
-            // waits in LeaveAsync marks it as left instead.
+            // This node stopped before it could record its departure. Another node that is waiting in
+            // LeaveAsync records the departure instead, provided that this node has no shards.
         }
     }
 }

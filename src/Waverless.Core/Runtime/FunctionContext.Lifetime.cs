@@ -135,9 +135,8 @@ public sealed partial class FunctionContext
             ValueTask<InvocationResult> calling;
             try
             {
-                // Calls must be recorded in the order in which the function made them. CallAsync
-                // numbers each call synchronously, so start the call before _gate admits the next
-                // one.
+                // Start the call before leaving _gate. CallAsync numbers each call as it starts, and
+                // the numbers must match the order in which the function made the calls.
                 calling = _host.CallAsync(
                     function,
                     payload,

@@ -105,11 +105,12 @@ internal sealed class Transaction(
     }
 
     /// <summary>
-    /// Checks the conditions of a batch against the snapshot and the run's own writes, and returns
-    /// the batch's writes. Conditions that hold are checked again at the commit.
+    /// Checks the conditions of a batch against the snapshot and the run's own writes. Conditions
+    /// that hold are checked again at the commit.
     /// </summary>
     /// <returns>
-    /// The index of the failed condition (-1 if all conditions hold) and the batch's writes.
+    /// If all conditions hold, -1 and the batch's writes. Otherwise, the index of the first failed
+    /// condition and the unchanged batch.
     /// </returns>
     public async ValueTask<(int Failed, Commit Writes)> EvaluateAsync(
         Commit batch,

@@ -168,8 +168,7 @@ internal sealed class AppFolder(string root)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Ignore the error. The next deployment uses the remaining folder if it is complete, or
-            // unpacks the package again.
+            // Deletion is best effort. The folder, or a part of it, may stay on disk.
         }
     }
 

@@ -140,8 +140,8 @@ internal sealed class ModuleInspector
 
     /// <summary>
     /// Determines the module's calling convention. A module is a WASI command if it exports
-    /// <c>_start</c> but none of the manifest's functions. A program's entry point <c>main</c> does
-    /// not count as such a function, even if the manifest has a function of that name.
+    /// <c>_start</c> and exports none of the functions in the manifest. This check ignores the export
+    /// <c>main</c> if that export is the program's entry point.
     /// </summary>
     private GuestAbi FindAbi() =>
         _shape.FindFunction(StartExport) is not null

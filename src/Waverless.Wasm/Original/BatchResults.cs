@@ -4,9 +4,9 @@ using Waverless.Wasm.Instances;
 namespace Waverless.Wasm.Original;
 
 /// <summary>
-/// Stores the values that an invocation has read in key-value batches, so that the WebAssembly module
-/// can fetch them. If the values exceed <see cref="BytesMax"/> in total, they are all deleted when
-/// the next batch starts.
+/// Stores the values that an invocation's key-value batches have read, so that the WebAssembly module
+/// can fetch them. If the total size exceeds <see cref="BytesMax"/>, the next batch first deletes all
+/// stored values.
 /// </summary>
 internal sealed class BatchResults
 {

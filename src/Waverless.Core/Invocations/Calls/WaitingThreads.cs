@@ -12,9 +12,9 @@ internal sealed class WaitingThreads(IGuestThreads threads)
     private readonly List<Gate> _gates = [];
 
     /// <summary>
-    /// Records that a guest thread starts to wait for a slot of a function. Returns false if the
-    /// wait would deadlock. A deadlock occurs when all guest threads wait for slots, and a call
-    /// that holds one of these slots waits for a thread.
+    /// Records that a guest thread starts to wait for a function's slot. Returns false if the wait
+    /// would deadlock: all guest threads would be waiting for slots, while the holder of such a slot
+    /// needs a thread.
     /// </summary>
     public bool TryBegin(Gate gate)
     {

@@ -120,8 +120,8 @@ internal sealed class AttemptFactory(FunctionRunner runner)
     }
 
     /// <summary>
-    /// Returns whether an invocation comes from an HTTP request for which the web server has created
-    /// no span. The invocation's span is then the first one on this node.
+    /// Returns whether the invocation's span is the first span of an HTTP request on this node. True
+    /// if the web server has not created a span for the request.
     /// </summary>
     private static bool IsServerRootSpan(InvocationRequest request) =>
         request.Trigger == TriggerKind.Http
