@@ -80,8 +80,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     {
         var own = Enumerable.Range(0, IClusterRegistry.ShardCount).Where(IsOwn).ToList();
 
-        // Read the local revisions first. In the opposite order, a commit between the two reads
-        // would look as if the database had lost it.
+        // Read the local revisions before the database's revisions. Otherwise, a commit between the
+        // two reads would look as if the database had lost it.
         var expected = parts.Engine.Partitions.ToDictionary(
             static partition => partition,
             partition => _transfer.LastRevisionOf(partition).Number
@@ -187,9 +187,8 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
         if (_hasStarted && !shards.TrueForAll(shard => shard == PartitionOwners.MetadataShard))
         {
-            // Wait until the node is ready, so that the code below loads the events of these
-            // partitions. Node startup also loads events, but it has already begun and may have
-            // missed these partitions.
+            // Node startup has already begun to load events and may have missed these partitions.
+            // The code below loads their events, but only if the node is ready, so wait for that.
             await parts.Ready;
         }
 

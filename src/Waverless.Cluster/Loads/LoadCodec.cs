@@ -9,10 +9,11 @@ namespace Waverless.Cluster.Loads;
 /// Encodes and decodes load reports. Function statistics follow in the same message.
 /// </summary>
 /// <remarks>
-/// The fields are: version (1 byte), flags (1 byte, 1 = draining), slots, active and queued
-/// invocations (LEB128 each), backlog in ms (4 bytes, IEEE 754), CPU and memory in units of 1/255
-/// (1 byte each), number of warm apps (1 byte), and for each warm app the upper half of its hash (4
-/// bytes) and its number of instances (1 byte).
+/// A report starts with the version (1 byte) and the flags (1 byte, 1 = draining). Three LEB128
+/// numbers follow: slots, active invocations and queued invocations. Next come the backlog in ms (4
+/// bytes, IEEE 754), and CPU and memory usage (1 byte each, in units of 1/255). The report ends
+/// with the number of warm apps (1 byte) and one entry per app. An entry contains the upper half of
+/// the app's hash (4 bytes) and its instance count (1 byte).
 /// </remarks>
 internal static class LoadCodec
 {

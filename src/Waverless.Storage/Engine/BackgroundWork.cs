@@ -4,7 +4,7 @@ namespace Waverless.Storage.Engine;
 /// Runs work off the commit path and counts the running items, so that an engine can wait for them
 /// before it closes the keyspace. Thread-safe.
 /// </summary>
-/// <param name="start">Delegate that runs an action, on the calling or on another thread.</param>
+/// <param name="start">Runs an action on the calling thread or on another thread.</param>
 internal sealed class BackgroundWork(Action<Action> start)
 {
     private readonly Lock _gate = new();

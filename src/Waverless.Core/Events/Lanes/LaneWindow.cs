@@ -28,8 +28,8 @@ internal sealed class LaneWindow(FunctionLane lane, EventParts parts, LaneQueue 
                 return true;
             }
 
-            // Skip the batch delay if a queued event already holds its ordering key (NextCount).
-            // Delaying that event would block all later events with the same key.
+            // Skip the batch delay if a queued event already holds its ordering key. Delaying that
+            // event would block all later events with the same key.
             if (_hasElapsed || queue.NextCount > 0 || queue.ReadyCount >= batch.Events)
             {
                 return true;

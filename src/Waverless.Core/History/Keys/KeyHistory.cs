@@ -23,8 +23,8 @@ internal sealed class KeyHistory(IStorageEngine engine)
     }
 
     /// <summary>
-    /// Returns the value that a key had at a past revision and time. The time is in Unix
-    /// milliseconds of the store's clock.
+    /// Returns the value that a key had at a past revision or a past time, whichever is earlier.
+    /// The time is in Unix milliseconds of the store's clock.
     /// </summary>
     public async ValueTask<PastValue> AsOfAsync(
         PartitionId p,

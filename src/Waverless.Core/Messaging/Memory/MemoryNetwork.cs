@@ -112,8 +112,8 @@ internal sealed class MemoryNetwork(TimeProvider time, TaskScheduler scheduler, 
     }
 
     /// <summary>
-    /// Resets the connections between two running nodes. Messages in transit are lost, and later
-    /// messages arrive.
+    /// Resets the connections between two running nodes. Messages in transit are lost. Messages
+    /// sent after the reset are delivered normally.
     /// </summary>
     public void Reset(NodeId one, NodeId other)
     {
