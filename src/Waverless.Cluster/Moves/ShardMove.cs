@@ -300,9 +300,9 @@ internal sealed class ShardMove(
 
         if (member is { Entry.State: not MemberEntry.Types.State.InService })
         {
-            // The target is leaving, so the move fails. However, an earlier attempt may have
-            // succeeded, and the target may have passed the shards on since then. Update the local
-            // placement map first, so that this node knows who owns the shards now.
+            // The target is leaving, so report the move as failed. This node may have lost the shards
+            // anyway: an earlier map update may have given them to the target, which then passed them
+            // on. Update the local placement map to learn the current owner.
             parts.Homes.TryUpdate(map);
             throw new MoveFailedException($"node {to} started leaving the cluster during the move");
         }

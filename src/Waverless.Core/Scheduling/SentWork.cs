@@ -16,8 +16,9 @@ internal sealed class SentWork
     /// <summary>Number of buckets, and therefore of nodes that can be distinguished.</summary>
     public const int NodesMax = 1024;
 
-    // Each bucket packs two values into 64 bits, so that both change atomically. The upper half is the time
-    // in ticks of 1/64 ms, which overflows after two years. The lower half is the work in ms as a float.
+    // Each bucket packs two values into 64 bits, so that both change atomically. The upper half is
+    // the time in ticks of 1/64 ms, which wraps around about every 18.6 hours. The lower half is the
+    // work in ms as a float.
     private const double TicksPerMs = 64;
     private readonly ulong[] _buckets = new ulong[NodesMax];
 

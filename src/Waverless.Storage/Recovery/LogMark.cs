@@ -193,8 +193,9 @@ internal sealed class LogMark : IDisposable
                     _logs = [.. LogScan.FilesOf(_folder).Select(LogScan.NumberOf).Take(LogsMax)];
                 }
 
-                // The end of RocksDB's manifest may not be synced yet. The marker must record a
-                // length that is already on disk, so use the length that the previous save measured.
+                // The marker must not record more of RocksDB's manifest than is on disk. The newest
+                // bytes may not be synced yet, so record the length from the previous save. RocksDB
+                // has had time to sync that part.
                 var manifest = ManifestFile.Of(_folder);
                 _manifest = _manifest.Number == 0 ? manifest : _nextManifest;
                 _nextManifest = manifest;

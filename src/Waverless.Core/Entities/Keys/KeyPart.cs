@@ -7,9 +7,10 @@ namespace Waverless.Entities.Keys;
 
 /// <summary>Encodes a value as a part of an entity's key.</summary>
 /// <remarks>
-/// A string of only <c>A-Z a-z 0-9 -</c> is normally unchanged. Other strings are prefixed with
-/// <c>--</c> and escaped. Escaping replaces each UTF-8 byte other than an ASCII letter or digit with
-/// <c>-</c> and two hexadecimal digits. A long string is truncated, and its hash is appended.
+/// A string of only <c>A-Z a-z 0-9 -</c> stays unchanged, unless it is empty, is too long or starts
+/// with <c>--</c>. All other strings are prefixed with <c>--</c> and escaped. Escaping replaces each
+/// UTF-8 byte other than an ASCII letter or digit with <c>-</c> and two hexadecimal digits. A long
+/// string is truncated, and its hash is appended.
 /// </remarks>
 internal static class KeyPart
 {

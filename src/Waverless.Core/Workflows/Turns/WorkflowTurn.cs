@@ -152,8 +152,8 @@ internal sealed partial class WorkflowTurn(
         };
 
     /// <summary>
-    /// Returns the cached workflow if it can be reused. Otherwise, reads the history from the store
-    /// and returns null.
+    /// Loads the workflow's history into this turn, from the cache or from the store. Returns the
+    /// cached workflow, or null if the history came from the store.
     /// </summary>
     private async ValueTask<LoadedWorkflow?> LoadAsync(RecordReader store)
     {

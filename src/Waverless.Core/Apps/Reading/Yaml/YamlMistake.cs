@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Waverless.Apps.Reading;
 
 /// <summary>
-/// Describes a common mistake in invalid YAML. These messages are clearer than those of the parser,
-/// which reports the position where it stopped.
+/// Describes a common mistake in invalid YAML. The description is clearer than the parser's error,
+/// which points to the place where parsing stopped.
 /// </summary>
 /// <param name="Line">Line number, starting at 1.</param>
 /// <param name="Column">Column number, starting at 1.</param>
