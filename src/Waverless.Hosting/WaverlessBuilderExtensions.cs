@@ -21,8 +21,8 @@ public static class WaverlessBuilderExtensions
         "Binds a delegate's parameters and results by reflection.";
 
     /// <summary>
-    /// Adds an app from a folder with an <c>app.yaml</c> or from a zip file, or all apps in a
-    /// folder.
+    /// Adds the apps at a path. The path can be an app's folder (with an <c>app.yaml</c>), an app's
+    /// zip file, or a folder that contains several apps.
     /// </summary>
     /// <param name="builder">The node's builder.</param>
     /// <param name="path">
@@ -38,9 +38,10 @@ public static class WaverlessBuilderExtensions
     }
 
     /// <summary>
-    /// Adds a .NET function. One parameter of the delegate receives the payload: as text if it is a
-    /// <c>string</c>, as bytes, or deserialized from JSON. The other parameters come from the
-    /// invocation or from the host's services. The return value is the response.
+    /// Adds a .NET function. One parameter of the delegate receives the payload. Depending on the
+    /// parameter's type, the payload is passed as text, passed as bytes, or deserialized from JSON.
+    /// The other parameters come from the invocation or from the host's services. The return value is
+    /// the response.
     /// </summary>
     /// <param name="builder">The node's builder.</param>
     /// <param name="address">Address in the form <c>app/function</c>.</param>

@@ -109,8 +109,8 @@ internal static class OwnRoutes
                 ]);
         }
 
-        // This endpoint rejects all other HTTP methods. Order 1 gives it a lower priority than the
-        // host's own endpoints with the same path, so those can still handle these methods.
+        // Reject the HTTP methods that no function on this route accepts. Order 1 gives this endpoint
+        // a low priority, so the host can still map such a method on the same path.
         routes
             .Map(pattern, context => FunctionMethods.RejectAsync(context, same))
             .WithOrder(1)

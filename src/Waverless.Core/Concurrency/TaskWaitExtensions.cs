@@ -59,9 +59,10 @@ internal static class TaskWaitExtensions
 
     private static TaskCompletionSource CreateSignal(Task task)
     {
-        // Do not set RunContinuationsAsynchronously: as with Task.WaitAsync, a cancelled wait must
-        // end before other code reacts to the cancellation. A wait that completes normally
-        // continues on the current scheduler, because the task's awaiter sets the signal there.
+        // Do not set RunContinuationsAsynchronously. As with Task.WaitAsync, a cancelled wait must
+        // end before other code reacts to the cancellation. If the task completes first, the wait
+        // still resumes on the caller's scheduler, because the awaiter below runs its callback on
+        // that scheduler.
         var first = new TaskCompletionSource();
         task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult());
         return first;

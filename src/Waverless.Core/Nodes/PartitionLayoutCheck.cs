@@ -18,8 +18,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
     /// <summary>Maximum number of keys that are read at once.</summary>
     private const int PageKeysMax = 1_000;
 
-    // Apps whose partition settings changed at the start of this node, and whose data on other nodes has
-    // not been checked yet.
+    // Apps that were deployed with changed partition settings during this node's startup. Their data
+    // on other nodes has not been checked yet.
     private readonly Dictionary<string, (AppManifest Next, PartitionLayout Before)> _unchecked =
         new(StringComparer.Ordinal);
     private volatile bool _isStarting = true;
@@ -164,8 +164,8 @@ internal sealed class PartitionLayoutCheck(IStorageEngine local, NodeParts parts
         }
         catch (StorageException) when (isNew)
         {
-            // The data could not be read. Accept the version anyway, because an app that was never
-            // deployed usually has no data.
+            // The data could not be read. Accept the version anyway: the app is new, so it probably
+            // has no data.
         }
         catch (StorageException failure)
         {
