@@ -50,7 +50,9 @@ internal abstract class WireChannel
     /// </summary>
     /// <param name="hasRead">Whether the incoming direction was read to its end.</param>
     /// <param name="hasWritten">Whether the outgoing direction was completed.</param>
-    /// <param name="patience">Maximum time for written data to arrive.</param>
+    /// <param name="patience">
+    /// Maximum time that a TCP channel stays open in the background, so that written data can arrive.
+    /// </param>
     public abstract void Close(bool hasRead, bool hasWritten, TimeSpan patience);
 
     /// <summary>

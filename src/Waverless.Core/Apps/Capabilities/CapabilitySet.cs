@@ -177,8 +177,9 @@ internal sealed class CapabilitySet
     }
 
     /// <summary>
-    /// Returns a hint that lists the characters that <c>{}</c> matches. The hint is empty unless a
-    /// declared pattern has a placeholder and the key starts with that pattern's literal prefix.
+    /// Returns a hint about which characters <c>{}</c> matches. The hint applies if the key starts
+    /// with the literal prefix of a declared pattern with a placeholder. Otherwise, returns an empty
+    /// string.
     /// </summary>
     private string Hint(ReadOnlySpan<byte> app, ReadOnlySpan<byte> key)
     {

@@ -53,9 +53,9 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
 
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
     /// <remarks>
-    /// The result is normally the node's maximum delay, which is tuned for the node's attempt
-    /// limit. That delay can be too long for a rule that sets its own attempt limit, so such a rule
-    /// gets at most <see cref="DefaultMaxDelay"/>.
+    /// By default, the rule uses the node's maximum delay. If the rule sets its own attempt limit,
+    /// the delay is also capped at <see cref="DefaultMaxDelay"/>. The node's maximum delay is tuned
+    /// for the node's attempt limit and can be too long for such a rule.
     /// </remarks>
     private TimeSpan GetMaxDelay(RetryRule rule) =>
         rule.Attempts is not null && longest > DefaultMaxDelay ? DefaultMaxDelay : longest;

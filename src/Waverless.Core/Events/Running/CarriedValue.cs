@@ -17,9 +17,9 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
     /// Maximum size in bytes of a value that is sent with an event to another node.
     /// </summary>
     /// <remarks>
-    /// At 1 GB/s, sending the largest value takes about as long as one round trip. Little time is
-    /// lost if the function never reads the value. Memory use is bounded, because at most 32 events
-    /// per function and partition run remotely at once.
+    /// The limit keeps the cost low if the function never reads the value: at 1 GB/s, sending the
+    /// largest value takes about one round trip. The limit also bounds memory use, because at most 32
+    /// events per function and partition run remotely at once.
     /// </remarks>
     public const int BytesMax = 256 * 1024;
 

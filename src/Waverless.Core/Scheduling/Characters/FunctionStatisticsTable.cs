@@ -14,8 +14,8 @@ namespace Waverless.Scheduling.Characters;
 internal sealed class FunctionStatisticsTable(TimeProvider time)
 {
     /// <summary>
-    /// Minimum fraction of a function's runs that must trigger another app for that app to be predicted
-    /// as the next to run.
+    /// Threshold for predicting which apps run after a function. An app is predicted if the function
+    /// triggers it in at least this fraction of its runs.
     /// </summary>
     public const double LikelyShare = 0.5;
 
