@@ -42,7 +42,7 @@ internal sealed class AppFolder(string root)
         {
             Create(versions);
             RemoveAbandoned(versions, folder);
-            Acquire(package, folder);
+            Unpack(package, folder);
             _users[folder] = _users.GetValueOrDefault(folder) + 1;
         }
 
@@ -59,7 +59,7 @@ internal sealed class AppFolder(string root)
             if (--_users[folder] == 0)
             {
                 _users.Remove(folder);
-                Remove(folder);
+                Discard(folder);
             }
         }
     }
@@ -76,12 +76,32 @@ internal sealed class AppFolder(string root)
                 .StartsWith(StartsPrefix, StringComparison.Ordinal);
             if (!isOther && found != needed && !_users.ContainsKey(found))
             {
-                Remove(found);
+                Discard(found);
             }
         }
     }
 
-    private static void Acquire(AppPackage package, string folder)
+    /// <summary>
+    /// Renames a version's folder and then deletes it. If the deletion is interrupted, the remaining
+    /// files cannot be mistaken for a complete version.
+    /// </summary>
+    private static void Discard(string folder)
+    {
+        var renamed = Path.Combine(Path.GetDirectoryName(folder)!, Path.GetRandomFileName());
+        try
+        {
+            Directory.Move(folder, renamed);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The folder stays complete. The next call to Acquire for this app tries again.
+            return;
+        }
+
+        Remove(renamed);
+    }
+
+    private static void Unpack(AppPackage package, string folder)
     {
         if (Directory.Exists(folder))
         {
