@@ -20,6 +20,7 @@ internal sealed class SentWork
     // the time in ticks of 1/64 ms, which wraps around about every 18.6 hours. The lower half is the
     // work in ms as a float.
     private const double TicksPerMs = 64;
+    private const uint SkewTicksMax = (uint)(10_000 * TicksPerMs);
     private readonly ulong[] _buckets = new ulong[NodesMax];
 
     /// <summary>Returns the remaining work of a node, as the total run time in milliseconds.</summary>
@@ -52,9 +53,10 @@ internal sealed class SentWork
 
     private static float Remaining(ulong bucket, uint now, float drained)
     {
-        // Another thread may have stored a slightly later timestamp. Use a signed difference, because
-        // an unsigned one would wrap around to a very long time and reduce the remaining work to 0.
-        var passed = Math.Max(0, (int)(now - (uint)(bucket >> 32)));
+        // Another thread may have stored a slightly later time. The difference then wraps around to a
+        // very large value, which counts as 0.
+        var passed = now - (uint)(bucket >> 32);
+        passed = passed > uint.MaxValue - SkewTicksMax ? 0 : passed;
         var work = BitConverter.UInt32BitsToSingle((uint)bucket);
         return Math.Max(0, work - (passed * drained / (float)TicksPerMs));
     }

@@ -25,6 +25,14 @@ public sealed class SentWorkTests
     public void A_thread_with_an_older_time_takes_nothing_away() =>
         Assert.Equal(5f, Filled().Read(Node, 90, 1), 0.1f);
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10)]
+    [InlineData(18)]
+    [InlineData(30)]
+    public void No_work_is_left_after_idle_hours(int hours) =>
+        Assert.Equal(0f, Filled().Read(Node, hours * 3_600_000.0, 1));
+
     [Fact]
     public async Task Threads_lose_nothing()
     {
