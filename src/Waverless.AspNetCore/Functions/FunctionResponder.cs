@@ -7,7 +7,8 @@ namespace Waverless.AspNetCore.Functions;
 
 /// <summary>
 /// Writes the HTTP responses for function calls. If an app runs its own HTTP server, the node
-/// forwards that server's responses and uses only <see cref="AddHeaders"/> from this class.
+/// forwards that server's responses, and only <see cref="AddHeaders"/> applies to them. This class
+/// still writes the error response if such a call fails before its response starts.
 /// </summary>
 internal static class FunctionResponder
 {

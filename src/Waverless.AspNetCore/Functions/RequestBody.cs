@@ -137,7 +137,8 @@ internal readonly struct RequestBody
 
     /// <summary>
     /// Removes the web server's size limit for the body (30 MB in Kestrel), so that only the
-    /// function's limit applies. The server can then also read a rejected request to the end.
+    /// limit of the function or management endpoint applies. The server can then also read a
+    /// rejected request to the end.
     /// </summary>
     public static void LiftServerLimit(HttpContext context) => SetServerLimit(context, null);
 
