@@ -56,7 +56,7 @@ internal static class WorkflowLimits
     /// </summary>
     public const int BytesPerCommit = 4 * 1024 * 1024;
 
-    /// <summary>Maximum number of workflows that one list request scans in a partition.</summary>
+    /// <summary>Maximum number of workflows that one list request scans across all partitions.</summary>
     public const int ScannedMax = 1_000;
 
     /// <summary>

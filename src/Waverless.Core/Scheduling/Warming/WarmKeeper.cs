@@ -186,7 +186,8 @@ internal static class WarmPlan
 {
     /// <summary>
     /// Returns how many instances an app needs, given its mean concurrency. The result is the mean
-    /// plus one standard deviation, and at least 1. The method assumes a Poisson distribution.
+    /// plus one standard deviation, rounded up and limited to the range from 1 to
+    /// <c>WarmLimits.AppInstancesMax</c>. The method assumes a Poisson distribution.
     /// </summary>
     public static int InstancesOf(double concurrency)
     {

@@ -21,7 +21,7 @@ internal sealed class OpenStep(HistoryItem item)
     /// </summary>
     public Task<HistoryItem?> Ended => _ended.Task;
 
-    /// <summary>Delegate that the step runs. Null if the step only waits for a result.</summary>
+    /// <summary>Delegate that the step runs. Null for other kinds of step, such as a call or sleep.</summary>
     public StepCode? Code { get; init; }
 
     /// <summary>Maximum number of attempts. Null to use the retry settings of the function.</summary>

@@ -36,7 +36,8 @@ internal sealed partial class WorkflowRun(
     private long _undoneFromBytes;
 
     // Compensations undo a range of steps. The range starts at _firstUndone, the last step before
-    // the first compensation was added. The range ends at _lastBegun, the latest step.
+    // the first compensation was added. _lastBegun is the most recently started step. The range ends
+    // at the value that _lastBegun has when the compensations start.
     private long _lastBegun;
     private long? _firstUndone;
 
