@@ -183,7 +183,7 @@ internal sealed class DeadlockDetector(
 
     /// <summary>
     /// Finds a deadlock, or returns null if there is none. Modifies <paramref name="waits"/>:
-    /// repeatedly removes every invocation whose blocker is not in the list.
+    /// repeatedly removes every invocation that is not blocked by any invocation in the list.
     /// </summary>
     private static (BlockedInvocation Wait, string Deadlock)? FindCycle(
         List<BlockedInvocation> waits

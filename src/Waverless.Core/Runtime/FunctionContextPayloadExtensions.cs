@@ -46,7 +46,7 @@ public static class FunctionContextPayloadExtensions
     /// determines the result:
     /// <list type="number">
     /// <item>An HTTP request has a query parameter with the given name: its value.</item>
-    /// <item>The payload is a JSON string: the string's value.</item>
+    /// <item>The payload has a JSON media type and is a JSON string: the string's value.</item>
     /// <item>Otherwise: the whole payload (body or query string) as text.</item>
     /// </list>
     /// </summary>

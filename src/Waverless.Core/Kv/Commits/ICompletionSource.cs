@@ -25,8 +25,8 @@ internal interface ICompletionSource
 internal interface ICompletions
 {
     /// <summary>
-    /// Called with the outcome of the commit. If the commit failed, a later commit must mark the
-    /// events as completed.
+    /// Called with the outcome of the commit. If the commit succeeded, the events are completed. If
+    /// the commit failed, a later commit must mark the events as completed.
     /// </summary>
     void Settle(bool committed);
 }

@@ -8,7 +8,8 @@ internal sealed record DeferredBounds
 
     /// <summary>
     /// Factor by which the limits for functions exceed the limits for host code. For example, if
-    /// host code can create 1 million timers, functions can create 10 million.
+    /// host code can add timers until a partition has 1 million, functions can add timers until the
+    /// partition has 10 million.
     /// </summary>
     public const int ReserveFactor = 10;
 

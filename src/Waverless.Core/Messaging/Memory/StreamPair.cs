@@ -51,7 +51,8 @@ internal sealed class StreamPair
 
     /// <summary>
     /// Ends the stream because one of its nodes stops. If <paramref name="silently"/> is true, the
-    /// other node is not notified and sees the stream time out.
+    /// other node is not notified and sees the stream time out. Otherwise, the stream fails
+    /// immediately on both nodes.
     /// </summary>
     public void Close(MemoryStreams whose, bool silently)
     {

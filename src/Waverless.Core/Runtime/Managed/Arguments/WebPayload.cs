@@ -113,9 +113,9 @@ internal static class WebPayload
             : null;
 
     /// <summary>
-    /// Returns whether an HTTP request has no payload to bind to a parameter. A request without a
-    /// body uses its query string as the payload. That payload counts as absent if it is empty or
-    /// contains <c>name=value</c> pairs.
+    /// Returns whether an HTTP request has no payload to bind to a parameter. An empty payload
+    /// always counts as absent. A request without a body uses its query string as the payload. That
+    /// payload also counts as absent if it contains <c>name=value</c> pairs.
     /// </summary>
     public static bool IsAbsent(FunctionContext context) =>
         IsRequest(context)
