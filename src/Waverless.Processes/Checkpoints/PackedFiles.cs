@@ -37,8 +37,8 @@ internal static class PackedFiles
     }
 
     /// <summary>
-    /// Unpacks an archive, which may come from another node. Returns the modification time that was
-    /// recorded when the archive was packed.
+    /// Unpacks an archive, which may come from another node. Returns the modification time of the app
+    /// files from which the archive's files were generated.
     /// </summary>
     /// <param name="packed">Path of the archive.</param>
     /// <param name="into">Folder for the files. It must not exist.</param>

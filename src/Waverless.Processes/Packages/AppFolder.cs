@@ -94,7 +94,8 @@ internal sealed class AppFolder(string root)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The folder stays complete. The next call to Acquire for this app tries again.
+            // The folder is unchanged. The next call to Acquire for this app reuses the folder or tries
+            // again to delete it.
             return;
         }
 

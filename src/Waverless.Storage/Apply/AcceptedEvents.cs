@@ -14,8 +14,8 @@ namespace Waverless.Storage.Apply;
 internal sealed class AcceptedEvents
 {
     /// <summary>
-    /// Minimum number of recent events that are recorded for each source partition. If more events
-    /// than this overtake a delayed event, the delayed event may be mistaken for a duplicate.
+    /// Minimum number of recent events that are recorded for each source partition. An event that
+    /// is overtaken by more than this many later events may be mistaken for a duplicate.
     /// </summary>
     public const int KeptPerSource = 1024;
 

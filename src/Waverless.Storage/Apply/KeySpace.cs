@@ -18,8 +18,9 @@ internal enum KeySpace : byte
     Events = 3,
 
     /// <summary>
-    /// Registry of the functions that have ever had events. There is one record per function and
-    /// event state. For ready events, the registry also stores one read cursor per priority.
+    /// Registry of the functions that have ever had events. For ready events, there is one record per
+    /// function and priority, which holds a read cursor. Each other event state has one record per
+    /// function.
     /// </summary>
     Functions = 4,
 
