@@ -5,8 +5,8 @@ namespace Waverless.Entities;
 /// source generator adds the members <c>KeyOf</c> and <c>By</c>.
 /// </summary>
 /// <param name="key">
-/// Key pattern: a literal prefix, followed by property names in braces, for example
-/// <c>booking_{Id}</c>.
+/// Key pattern that begins with literal text and contains property names in braces, for example
+/// <c>booking_{Id}</c> or <c>item_{Shop}_{Number}</c>.
 /// </param>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
 public sealed class EntityAttribute(string key) : Attribute

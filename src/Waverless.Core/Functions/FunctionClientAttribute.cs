@@ -4,8 +4,9 @@ namespace Waverless.Functions;
 
 /// <summary>
 /// Marks a partial class as a typed client for a class of functions. The source generator adds one
-/// method per function that can be called over HTTP or by other functions. The method has the same
-/// parameters and return type as the function.
+/// method per function that can be called over HTTP or by other functions. The method takes the
+/// function's input parameters, but not injected ones such as services, and an optional cancellation
+/// token. The method returns a <c>FunctionCall&lt;T&gt;</c> for the function's result.
 /// </summary>
 /// <remarks>
 /// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host code

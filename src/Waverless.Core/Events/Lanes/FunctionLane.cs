@@ -139,7 +139,8 @@ internal sealed class FunctionLane : IDisposable
     }
 
     /// <summary>
-    /// Returns whether the lane has received a delayed message and has not finished processing it.
+    /// Returns whether a delayed message has become due and was passed to the lane, but is not
+    /// completely processed yet.
     /// </summary>
     public bool HasTaken(EventPosition position) => _delays.HasTaken(position);
 

@@ -55,9 +55,9 @@ internal sealed class SpilledKeys
     }
 
     /// <summary>
-    /// Ends the read that <see cref="BeginRead"/> started. <paramref name="rest"/> is the position of
-    /// the first event that the read left on disk. Null means that the read loaded all requested
-    /// events.
+    /// Ends the read that <see cref="BeginRead"/> started. <paramref name="rest"/> is the position at
+    /// which a later read must continue to load the key's events. Null means that the read loaded all
+    /// of the key's events in its range.
     /// </summary>
     public void EndRead(EventPosition? rest)
     {
