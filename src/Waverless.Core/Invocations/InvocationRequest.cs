@@ -62,8 +62,8 @@ public sealed class InvocationRequest
     public string? IdempotencyKey { get; init; }
 
     /// <summary>
-    /// Identity of the caller, such as a user name. Each principal has its own set of idempotency
-    /// keys.
+    /// Identity of the caller to which the idempotency key belongs, such as a user name. Each principal
+    /// has its own set of idempotency keys.
     /// </summary>
     /// <value>
     /// At most 1,024 bytes. Default: null. Calls without a principal share one set of idempotency

@@ -21,8 +21,8 @@ internal sealed class JobRuns(
 )
 {
     /// <summary>
-    /// Initial delay between polls of a job's status. The delay doubles after each poll, up to a
-    /// maximum.
+    /// Initial delay between polls of a job's status. While a caller waits for a job to end, the delay
+    /// doubles after each poll, up to a maximum.
     /// </summary>
     public static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(20);
 
