@@ -257,8 +257,9 @@ internal sealed class Prober(
     /// because the cause may be that this node is slow.
     /// </summary>
     /// <remarks>
-    /// After a direct probe, the penalty is 1. After an indirect probe, the penalty is 1 for each
-    /// node that was asked to help and did not reply.
+    /// After an indirect probe, the penalty is 1 for each node that was asked to help and did not
+    /// reply. After a direct probe, or if the target is the only other member that is alive or
+    /// suspected, the penalty is 1.
     /// </remarks>
     private void Fail(TimeSpan now, Probe probe)
     {

@@ -152,7 +152,7 @@ internal sealed class ClusterMoves
                 if (_parts.Members.IsReplaced)
                 {
                     // Another process has taken over this node's id, so stop cleaning up. A cleanup
-                    // can register the node again, and the other process's shard moves would then
+                    // can register the node again, and the other process's shard moves could then
                     // fail.
                     return;
                 }

@@ -26,8 +26,9 @@ internal static class MoveKeys
     /// </summary>
     /// <remarks>
     /// The registration acts as a fence: a shard move can commit only if the registrations of its
-    /// source and target nodes are unchanged. To abort an unfinished move, a node registers again.
-    /// The node can then safely delete the partitions of the move.
+    /// source and target nodes are unchanged since the copy finished. To abort a move that has
+    /// finished copying but has not yet committed, a node registers again. The node can then safely
+    /// delete the partitions of the move.
     /// </remarks>
     public static string RegistrationOf(NodeId node) => "greeting/" + node;
 }

@@ -38,8 +38,9 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
 
     /// <summary>Discards stalled imports.</summary>
     /// <remarks>
-    /// The node first registers again in the metadata store, which makes all its running moves fail.
-    /// A stalled move therefore cannot complete after its import is discarded.
+    /// The node first registers again in the metadata store, which aborts moves that have finished
+    /// copying but have not yet updated the placement map. A stalled move therefore cannot complete
+    /// after its import is discarded.
     /// </remarks>
     /// <exception cref="StorageException">
     /// The store has failed, or the metadata is unavailable.
@@ -141,7 +142,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
             {
                 // An unfinished earlier move left partitions of these shards on this node. Deleting
                 // the partitions is safe only if that move can no longer complete. So register again,
-                // which makes all running moves to this node fail.
+                // which aborts moves that have finished copying but have not yet updated the map.
                 await parts.Follower.RegisterAsync(ct);
                 if (shards.Any(IsOwn))
                 {

@@ -131,9 +131,10 @@ internal sealed class ShardKeeper(
     /// </item>
     /// </list>
     /// <para>
-    /// Before the call, this node must register in the metadata and then read the current map. The
-    /// registration is a fence: it aborts all unfinished moves to or from this node. Without the
-    /// fence, such a move could assign a partition to this node after the copy was deleted.
+    /// The current map must have been read after this node registered in the metadata. The
+    /// registration is a fence: it aborts this node's moves that have finished copying but have not
+    /// yet updated the map. Without the fence, such a move could assign a partition to this node
+    /// after the copy was deleted.
     /// </para>
     /// </remarks>
     private async Task DeleteForeignAsync(PlacementMap remembered)

@@ -312,7 +312,7 @@ internal sealed class ShardMove(
             if (await store.GetRegistrationAsync(greeting.Node, parts.Stopping) != greeting.Number)
             {
                 // The map update succeeds only if both nodes still have the registrations that they
-                // had when the move started.
+                // had when the copy finished.
                 throw new MoveFailedException(
                     $"node {greeting.Node} registered again during the move"
                 );

@@ -66,9 +66,10 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
         IsLocal(partition) && (_closedCount == 0 || !IsClosed(partition));
 
     /// <summary>
-    /// A counter that changes before this node gives up a partition. If the counter is the same
-    /// before and after a read, the node served the partition during the whole read. Comparing the
-    /// counter is cheaper than a second call to <see cref="IsServed"/>.
+    /// A counter that changes before this node gives up a partition. Read the counter, then check
+    /// that the partition is served. If the counter is unchanged after a read of the partition, the
+    /// node served the partition during the whole read. Comparing the counter is cheaper than a
+    /// second call to <see cref="IsServed"/>.
     /// </summary>
     public int Changes => _changes;
 

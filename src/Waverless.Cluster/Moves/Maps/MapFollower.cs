@@ -147,8 +147,8 @@ internal sealed class MapFollower(
     }
 
     /// <summary>
-    /// Registers the node again, which makes all running moves to or from this node fail. Then reads
-    /// the current placement map.
+    /// Registers the node again, which aborts moves to or from this node that have finished copying
+    /// but have not yet updated the placement map. Then reads the current placement map.
     /// </summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task RegisterAsync(CancellationToken ct)
