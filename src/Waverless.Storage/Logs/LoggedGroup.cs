@@ -44,7 +44,8 @@ internal sealed class LoggedGroup(List<PendingCommit> commits, ulong before, Par
 
     /// <summary>
     /// Whether the events of these commits may start running before the shared log confirms the
-    /// commits. True if no commit sets a deadline and every event is ready to run in this partition.
+    /// commits. True if no commit sets a deadline, every event is in the state Ready, and no event
+    /// comes from or goes to another partition.
     /// </summary>
     public bool CanAnnounceEarly => commits.TrueForAll(static one => IsLocal(one.Commit));
 
