@@ -70,7 +70,7 @@ internal sealed class AppFolder(string root)
     /// </summary>
     private void RemoveAbandoned(string versions, string needed)
     {
-        foreach (var found in Directory.EnumerateDirectories(versions))
+        foreach (var found in Directory.GetDirectories(versions))
         {
             var isOther = Path.GetFileName(found)
                 .StartsWith(StartsPrefix, StringComparison.Ordinal);
