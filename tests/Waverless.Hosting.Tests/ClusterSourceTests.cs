@@ -37,7 +37,7 @@ public sealed class ClusterSourceTests
         "addr",
         "a:65535",
         "Waverless:Nodes:1:Addr",
-        "an 'addr' with a lower port, or 'http'"
+        "a port below 65535 in 'addr', or the key 'http'"
     )]
     [InlineData("weight", "-1", "Waverless:Nodes:1:Weight", "a number above 0")]
     [InlineData("weight", "heavy", "Waverless:Nodes:1:Weight", "a number above 0")]

@@ -140,7 +140,7 @@ internal sealed class ClusterFileReader
             _errors.Add(
                 addr,
                 $"node {node.Id} has no HTTP port",
-                "an 'addr' with a lower port, or 'http'"
+                "a port below 65535 in 'addr', or the key 'http'"
             );
         }
         else if (Encoding.UTF8.GetByteCount(node.PublicUrl) > MemberProfile.TextBytesMax)

@@ -7,8 +7,8 @@ using Waverless.Transport.Identity;
 namespace Waverless.Transport.Wires;
 
 /// <summary>
-/// Creates the options for mutual TLS 1.3, in which both nodes need a certificate of the cluster's
-/// authority.
+/// Creates the options for mutual TLS 1.3, in which both nodes need a certificate issued by the
+/// cluster's certificate authority.
 /// </summary>
 internal static class TlsRules
 {

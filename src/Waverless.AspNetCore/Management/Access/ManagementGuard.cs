@@ -166,8 +166,8 @@ internal sealed class ManagementGuard(
             context.Response.Headers.RetryAfter = "60";
             return new Problem(
                 StatusTable.TooManyWrongKeys,
-                $"{from} sent more than {FailedKeyThrottle.PerMinuteMax} wrong keys within a minute. "
-                    + "Try again in a minute."
+                $"{from?.ToString() ?? "The client"} sent more than {FailedKeyThrottle.PerMinuteMax} "
+                    + "wrong keys within a minute. Try again in a minute."
             );
         }
 

@@ -22,9 +22,8 @@ internal sealed class FunctionLane : IDisposable
     private const int PollsMax = 100;
 
     /// <summary>
-    /// Minimum time that the lane must be idle before it starts a processing loop early. An early
-    /// start wakes a worker thread while the next event is still being committed. If the lane was
-    /// busy more recently, the threads are still awake.
+    /// Idle time after which the worker threads are assumed to be asleep. The lane then wakes a thread
+    /// while the next event is still being committed.
     /// </summary>
     private static readonly TimeSpan IdleThreshold = TimeSpan.FromMilliseconds(0.5);
 

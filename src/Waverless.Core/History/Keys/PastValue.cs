@@ -29,8 +29,8 @@ internal enum PastState
 internal readonly record struct PastValue(PastState State, ulong Number, byte[]? Value)
 {
     /// <summary>
-    /// Latest revision of the partition when the value was read. Later revisions can change the
-    /// result.
+    /// Latest revision of the partition when the value was read. The same lookup can return a
+    /// different value after later commits.
     /// </summary>
     public ulong Seen { get; init; }
 }
