@@ -34,6 +34,8 @@ public sealed class ChildProcess : IAsyncDisposable
             _process.StartInfo.Environment[name] = value;
         }
 
+        var log = new ConsoleLog();
+        _process.OutputDataReceived += (_, line) => log.Add(line.Data);
         _process.OutputDataReceived += (_, line) => _output.Add(line.Data);
         _process.ErrorDataReceived += (_, line) => _output.Add(line.Data);
     }

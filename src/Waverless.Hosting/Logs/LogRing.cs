@@ -31,6 +31,16 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
     private readonly ThreadLocal<long> _linesOfThread = new();
     private long _last;
 
+    /// <summary>
+    /// Receives the category, level, event id, message and exception of each entry. Set by the
+    /// repository's tests, which fail on unexpected warnings. Null in applications.
+    /// </summary>
+    public Action<string, int, int, string, Exception?>? Observer { get; } =
+        (
+            AppContext.GetData("Waverless.LogObserver")
+            as Func<Action<string, int, int, string, Exception?>>
+        )?.Invoke();
+
     public long LinesOfThread => _linesOfThread.Value;
 
     public ILogger CreateLogger(string categoryName) =>

@@ -53,6 +53,8 @@ internal sealed class RingLogger(LogRing ring, string category) : ILogger
             }
         }
 
-        ring.Add(logLevel, category, text ?? formatter(state, exception), invocation, exception);
+        text ??= formatter(state, exception);
+        ring.Observer?.Invoke(category, (int)logLevel, eventId.Id, text, exception);
+        ring.Add(logLevel, category, text, invocation, exception);
     }
 }

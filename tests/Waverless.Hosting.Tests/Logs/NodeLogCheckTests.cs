@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Waverless.Hosting.Support;
+using Waverless.Runtime;
+using Xunit.Sdk;
+
+namespace Waverless.Hosting.Logs;
+
+/// <summary>The check that fails a test if a node logs an undeclared warning or error.</summary>
+public sealed class NodeLogCheckTests
+{
+    [Fact]
+    public async Task An_undeclared_warning_is_reported_also_if_the_host_has_no_log_providers()
+    {
+        await using var node = await StartAsync();
+        await node.CallAsync("shop/order");
+
+        var failure = Assert.Throws<FailException>(NodeLog.Current.Verify);
+
+        Assert.Contains("LogId.FunctionOutput", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("no tea left", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
+    public async Task A_declaration_allows_only_its_own_ids()
+    {
+        await using var node = await StartAsync();
+        var loggers = node.Services.GetRequiredService<ILoggerFactory>();
+        await node.CallAsync("shop/order");
+        Write(loggers.CreateLogger("Waverless.Storage"), LogLevel.Warning, "own warning");
+        Write(loggers.CreateLogger("Other"), LogLevel.Warning, "other warning");
+        Write(loggers.CreateLogger("Other"), LogLevel.Error, "other error");
+
+        var failure = Assert.Throws<FailException>(NodeLog.Current.Verify);
+
+        Assert.Equal(
+            ["own warning", "other error"],
+            failure.Message.Split('\n')[1..].Select(line => line.Split(": ")[1])
+        );
+
+        static void Write(ILogger logger, LogLevel level, string text) =>
+            logger.Log(level, text.Length + (int)level * 100, text, null, (state, _) => state);
+    }
+
+    [Theory]
+    [InlineData(nameof(Failing.InTest))]
+    [InlineData(nameof(Failing.InDispose))]
+    [InlineData(nameof(Failing.InClassFixture))]
+    [InlineData(nameof(Failing.InAssemblyFixture))]
+    public async Task An_undeclared_warning_fails_the_test_run(string method)
+    {
+        var start = new ProcessStartInfo(
+            Environment.ProcessPath!,
+            ["-explicit", "only", "-method", $"{typeof(Failing).FullName}.{method}"]
+        )
+        {
+            RedirectStandardOutput = true,
+        };
+        using var run = Process.Start(start)!;
+        var output = await run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+        await run.WaitForExitAsync(TestContext.Current.CancellationToken);
+
+        Assert.Contains("no tea left", output, StringComparison.Ordinal);
+        Assert.NotEqual(0, run.ExitCode);
+    }
+
+    private static Task<TestNode> StartAsync() =>
+        TestNode.StartAsync(w =>
+            w.UseMemory()
+                .AddFunction(
+                    "shop/order",
+                    (FunctionContext context) => context.Log(LogLevel.Warning, "no tea left")
+                )
+                .Services.AddLogging(logging => logging.ClearProviders())
+        );
+
+    /// <summary>Tests that must fail. Only the test above runs them.</summary>
+    public sealed class Failing(Shop shared) : IClassFixture<Shop>, IAsyncDisposable
+    {
+        private TestNode? _disposedLater;
+
+        [Fact(Explicit = true)]
+        public async Task InTest()
+        {
+            await using var node = await StartAsync();
+            await node.CallAsync("shop/order");
+        }
+
+        [Fact(Explicit = true)]
+        public async Task InDispose() => _disposedLater = await StartAsync();
+
+        [Fact(Explicit = true)]
+        public async Task InClassFixture() => await shared.Node.CallAsync("shop/order");
+
+        [Fact(Explicit = true)]
+        public void InAssemblyFixture() =>
+            NodeLog.OfAssembly.Add("Waverless", (int)LogLevel.Warning, 1, "no tea left", null);
+
+        public async ValueTask DisposeAsync()
+        {
+            if (_disposedLater is { } node)
+            {
+                await node.CallAsync("shop/order");
+                await node.DisposeAsync();
+            }
+        }
+    }
+
+    public sealed class Shop : IAsyncLifetime
+    {
+        internal TestNode Node { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync() => Node = await StartAsync();
+
+        public async ValueTask DisposeAsync() => await Node.DisposeAsync();
+    }
+}
