@@ -100,7 +100,7 @@ internal sealed class CheckpointWriter
 
         if (_deleted.Count > 0)
         {
-            await RunAsync(LogStatements.DeleteRecords, ct, _deleted.ToArray());
+            await RunAsync(LogStatements.DeleteRecords, ct, [_deleted.ToArray()]);
         }
 
         _keys.Clear();
