@@ -15,9 +15,12 @@ internal interface IClusterRegistry
 
     /// <summary>Renews the registration of this node, and reads the nodes and shards.</summary>
     /// <param name="isReady">Whether other nodes may give shards to this node.</param>
+    /// <param name="details">
+    /// Value of <see cref="RegisteredNode.Details"/>. It is stored only when it changes.
+    /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="Kv.StorageException">The database cannot be reached.</exception>
-    Task<RegistryView> RenewAsync(bool isReady, CancellationToken ct);
+    Task<RegistryView> RenewAsync(bool isReady, ReadOnlyMemory<byte> details, CancellationToken ct);
 
     /// <summary>
     /// Assigns shards to new owners. Skips any shard whose epoch has changed since the new owner was
@@ -84,6 +87,12 @@ internal sealed record RegisteredNode(
 )
 {
     public NodeId Id => Node.Id;
+
+    /// <summary>
+    /// Data that the node publishes about itself. Empty if its version of Waverless publishes none.
+    /// Each view contains the same memory for as long as the data is unchanged.
+    /// </summary>
+    public ReadOnlyMemory<byte> Details { get; init; }
 }
 
 /// <summary>Owner of a shard.</summary>

@@ -174,7 +174,7 @@ internal sealed class ShardLeases
     {
         var lease = _database.Lease;
         var sent = lease.Now;
-        var view = await _database.Registry.RenewAsync(_parts.IsReady, _parts.Stopping);
+        var view = await _database.Registry.RenewAsync(_parts.IsReady, default, _parts.Stopping);
         var received = lease.Now;
         if (_renewed is { } last && received - last > NodeLease.Validity)
         {

@@ -26,7 +26,11 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
 
     private int Self => (int)self.Id.Value;
 
-    public async Task<RegistryView> RenewAsync(bool isReady, CancellationToken ct)
+    public async Task<RegistryView> RenewAsync(
+        bool isReady,
+        ReadOnlyMemory<byte> details,
+        CancellationToken ct
+    )
     {
         try
         {

@@ -6,7 +6,11 @@ namespace Waverless.Simulation.Databases;
 /// <summary>The registry of a simulated database, as one node uses it.</summary>
 internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClusterRegistry
 {
-    public Task<RegistryView> RenewAsync(bool isReady, CancellationToken ct) =>
+    public Task<RegistryView> RenewAsync(
+        bool isReady,
+        ReadOnlyMemory<byte> details,
+        CancellationToken ct
+    ) =>
         database.RunAsync(() =>
         {
             if (!database.Tables.Nodes.TryGetValue(self.Id.Value, out var own))
@@ -15,6 +19,7 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
             }
 
             own.Node = self;
+            own.Details = details;
             own.Beat++;
             (own.IsPresent, own.IsReady) = (true, isReady);
             return new RegistryView(
@@ -28,7 +33,10 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
                             node.Life,
                             node.Beat,
                             node.IsReady
-                        )),
+                        )
+                        {
+                            Details = node.Details,
+                        }),
                 ],
                 [.. database.Tables.Shards]
             );

@@ -80,5 +80,7 @@ internal sealed class SimRegistration(ClusterNode node)
 
     public bool IsReady { get; set; }
 
+    public ReadOnlyMemory<byte> Details { get; set; }
+
     public SimRegistration Copy() => (SimRegistration)MemberwiseClone();
 }
