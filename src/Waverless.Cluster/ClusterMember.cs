@@ -249,7 +249,16 @@ internal sealed class ClusterMember : IClusterMember
             _time,
             logger
         );
-        return new ClusterCatalog(store, depot, record, recovery, _restartSignal, _time, logger);
+        return new ClusterCatalog(
+            store,
+            depot,
+            record,
+            recovery,
+            _restartSignal,
+            _time,
+            _services.Tasks.Health,
+            logger
+        );
     }
 
     private ShardLeases? CreateLeases() =>
@@ -269,6 +278,7 @@ internal sealed class ClusterMember : IClusterMember
                     Arrived = _services.PartitionArrived,
                     RestartSignal = _restartSignal,
                     Start = _services.Tasks.Start,
+                    Health = _services.Tasks.Health,
                     Ready = _services.Ready,
                     Stopping = _connection.Stopping,
                     Time = _time,
@@ -318,6 +328,7 @@ internal sealed class ClusterMember : IClusterMember
                     _services.BootId,
                     _restartSignal,
                     _time,
+                    _services.Tasks.Health,
                     logger
                 ),
                 Members = Members,
@@ -326,6 +337,7 @@ internal sealed class ClusterMember : IClusterMember
                 Locks = _services.Locks,
                 Arrived = _services.PartitionArrived,
                 Start = _services.Tasks.Start,
+                Health = _services.Tasks.Health,
                 Ready = _services.Ready,
                 Stopping = _connection.Stopping,
                 Time = _time,

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Views;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Hosting.Cluster;
@@ -38,9 +39,10 @@ internal static class NodeFactory
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();
+        var health = services.GetRequiredService<BackgroundHealth>();
         if (cluster?.Database is { } database)
         {
-            UseLog(engine, database);
+            UseLog(engine, database, health);
         }
 
         var probe = services.GetService<NodeProbe>();
@@ -66,6 +68,7 @@ internal static class NodeFactory
                 Loggers = services.GetRequiredService<NodeLoggers>(),
                 Schedulers = services.GetRequiredService<SchedulerCatalog>(),
                 Cluster = cluster,
+                Health = health,
                 Layouts = CreateLayouts(services, options),
                 History = CreateHistory(services, options),
                 Usage = new ProcessUsage(time).Read,
@@ -98,6 +101,13 @@ internal static class NodeFactory
             }
         );
     }
+
+    public static BackgroundHealth CreateHealth(IServiceProvider services) =>
+        new(
+            services.GetService<NodeProbe>()?.DelayClock
+                ?? services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Events")
+        );
 
     /// <summary>Returns the settings and services of the cluster. Null for a single node.</summary>
     private static ClusterParts? CreateCluster(IServiceProvider services) =>
@@ -165,7 +175,11 @@ internal static class NodeFactory
             );
     }
 
-    private static void UseLog(IStorageEngine engine, ClusterDatabase database)
+    private static void UseLog(
+        IStorageEngine engine,
+        ClusterDatabase database,
+        BackgroundHealth health
+    )
     {
         if (engine is not ILoggedEngine logged)
         {
@@ -175,7 +189,7 @@ internal static class NodeFactory
             );
         }
 
-        logged.UseLog(database.SourceOf());
+        logged.UseLog(database.SourceOf() with { Health = health });
     }
 
     public static IStorageEngine CreateEngine(IServiceProvider services)

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Concurrency;
 using Waverless.History;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
@@ -132,6 +133,7 @@ public static class WaverlessServiceCollectionExtensions
             provider.GetService<TransportLayer>(),
             provider.GetService<ISharedDatabase>()
         ));
+        services.AddSingleton(NodeFactory.CreateHealth);
         services.AddSingleton<NodeStart>();
         services.AddSingleton(NodeFactory.Create);
         services.AddSingleton<IFunctionInvoker>(provider =>

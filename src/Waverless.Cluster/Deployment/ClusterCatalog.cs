@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Cluster.Deployment;
@@ -19,9 +20,12 @@ internal sealed class ClusterCatalog(
     CatalogRecovery recovery,
     MetadataRestartSignal life,
     TimeProvider time,
+    BackgroundHealth health,
     ILogger logger
 )
 {
+    private const string Subject = "catalog";
+
     private readonly NodeId _self = new(self.Node);
 
     // For each app, the version that this node has already prepared.
@@ -108,6 +112,7 @@ internal sealed class ClusterCatalog(
             {
                 _isCurrent = false;
                 Log.CatalogUnreachable(logger, failure.Message);
+                health.Fail(WorkKind.Metadata, Subject, failure.Message);
             },
             DeployLimits.RetryDelay,
             life,
@@ -138,6 +143,11 @@ internal sealed class ClusterCatalog(
         }
 
         _isCurrent = true;
+        health.Report(
+            WorkKind.Metadata,
+            Subject,
+            isBehind ? "A deployment cannot be applied" : null
+        );
         _caughtUp.TrySetResult();
         if (!isBehind)
         {

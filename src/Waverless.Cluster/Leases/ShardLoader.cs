@@ -1,4 +1,5 @@
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -8,17 +9,32 @@ namespace Waverless.Cluster.Leases;
 
 /// <summary>
 /// Loads the partitions of this node's shards from the shared database, and deletes the local copies
-/// of partitions that other nodes own. One background task at a time does this work.
+/// of partitions that other nodes own. Each shard is served as soon as its own partitions are loaded,
+/// and is retried on its own. One task at a time works on a shard.
 /// </summary>
 /// <param name="parts">The dependencies.</param>
 /// <param name="isReleasing">Returns whether a shard is being given to another node.</param>
 internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 {
     private const int LoadsMax = 4;
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private const int StalledLoadsMax = 2;
+
+    /// <summary>Number of failed attempts after which a starting node stops waiting for a shard.</summary>
+    private const int StartAttemptsMax = 3;
+
+    /// <summary>Subject of a failure that is not caused by a single partition.</summary>
+    private const string AllPartitions = "the node's partitions";
+
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly IPartitionTransfer _transfer = (IPartitionTransfer)parts.Engine;
     private readonly ILoggedEngine _engine = (ILoggedEngine)parts.Engine;
+    private readonly LoadTimeouts _timeouts = new();
+    private readonly Gate _loads = new(LoadsMax, int.MaxValue);
+
+    // Loads that have stalled before have their own slots, so that they do not delay other loads.
+    private readonly Gate _stalledLoads = new(StalledLoadsMax, int.MaxValue);
 
     private readonly Lock _gate = new();
 
@@ -26,13 +42,27 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     private readonly long[] _epochs = new long[IClusterRegistry.ShardCount];
     private readonly long[] _loadedEpochs = new long[IClusterRegistry.ShardCount];
 
+    // Shards that a task is loading or deleting, or that wait for a retry.
+    private readonly HashSet<int> _busy = [];
+
+    // Partitions whose last load failed.
+    private readonly Dictionary<PartitionId, (int Attempts, bool HasStalled)> _failed = [];
+
     private volatile bool _hasStarted;
 
-    // 0: idle, 1: running, 2: running, and must run again.
-    private int _state;
-
-    /// <summary>Whether this node serves all shards that it owns.</summary>
-    public bool IsDone => Volatile.Read(ref _state) == 0 && ClosedShards().Count == 0;
+    /// <summary>
+    /// Whether this node serves all shards that it owns, except those that it cannot load.
+    /// </summary>
+    public bool IsDone
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _busy.Concat(ClosedShards()).All(IsUnloadable);
+            }
+        }
+    }
 
     /// <summary>
     /// Signals that node startup has begun to load events. From now until the node is ready, only the
@@ -65,12 +95,36 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
     /// </summary>
     public void Signal()
     {
-        if (
-            (ClosedShards().Count > 0 || ForeignPartitions().Any())
-            && Interlocked.Exchange(ref _state, 2) == 0
-        )
+        List<int> closed,
+            foreign;
+        lock (_gate)
         {
-            parts.Start(RunAsync);
+            if (parts.Stopping.IsCancellationRequested)
+            {
+                return;
+            }
+
+            foreach (var partition in _failed.Keys.Where(id => !parts.Owners.IsLocal(id)).ToList())
+            {
+                ClearFailure(partition);
+            }
+
+            closed = Reserve(ClosedShards());
+            foreign = Reserve(ForeignPartitions().Select(PartitionOwners.ShardOf));
+            if (_busy.Count == 0)
+            {
+                parts.Health.Clear(WorkKind.Load, AllPartitions);
+            }
+        }
+
+        if (foreign.Count > 0)
+        {
+            parts.Start(() => DeleteAsync(foreign));
+        }
+
+        if (closed.Count > 0)
+        {
+            parts.Start(() => LoadAsync(closed));
         }
     }
 
@@ -121,36 +175,56 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
             !parts.Owners.IsLocal(partition) && !isReleasing(PartitionOwners.ShardOf(partition))
         );
 
-    private async Task RunAsync()
-    {
-        do
-        {
-            Interlocked.Exchange(ref _state, 1);
-            try
-            {
-                DeleteForeign();
-                await LoadAsync(ClosedShards());
-            }
-            catch (Exception failure) when (!parts.Stopping.IsCancellationRequested)
-            {
-                LeaseLog.LoadFailed(parts.Logger, failure.Message);
-                await Task.Delay(RetryDelay, parts.Time, CancellationToken.None);
-                Interlocked.Exchange(ref _state, 2);
-            }
-        } while (
-            !parts.Stopping.IsCancellationRequested
-            && Interlocked.CompareExchange(ref _state, 0, 1) != 1
+    /// <summary>
+    /// Returns whether the node should start without a shard. It cannot start without the metadata.
+    /// </summary>
+    private bool IsUnloadable(int shard) =>
+        shard != PartitionOwners.MetadataShard
+        && _failed.Any(entry =>
+            PartitionOwners.ShardOf(entry.Key) == shard
+            && (entry.Value.HasStalled || entry.Value.Attempts >= StartAttemptsMax)
         );
+
+    /// <summary>Marks the shards that are not busy as busy, and returns them.</summary>
+    private List<int> Reserve(IEnumerable<int> shards) => [.. shards.Where(_busy.Add)];
+
+    /// <summary>Ends the work on shards, and starts it again if it is still needed.</summary>
+    private async Task ReleaseAsync(List<int> shards, TimeSpan delay)
+    {
+        await Task.Delay(delay, parts.Time, CancellationToken.None);
+        lock (_gate)
+        {
+            _busy.ExceptWith(shards);
+        }
+
+        Signal();
     }
 
-    private void DeleteForeign()
+    private async Task DeleteAsync(List<int> shards)
     {
-        foreach (var partition in ForeignPartitions().ToList())
+        const string Subject = "the copies of other nodes' partitions";
+        var delay = TimeSpan.Zero;
+        try
         {
-            _transfer.Delete(partition);
-            Forget(partition);
+            foreach (var partition in ForeignPartitions().Where(id => IsIn(shards, id)).ToList())
+            {
+                _transfer.Delete(partition);
+                Forget(partition);
+            }
+
+            parts.Health.Clear(WorkKind.ShardCleanup, Subject);
         }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Report(WorkKind.ShardCleanup, Subject, failure);
+            delay = FirstRetryDelay;
+        }
+
+        await ReleaseAsync(shards, delay);
     }
+
+    private static bool IsIn(List<int> shards, PartitionId partition) =>
+        shards.Contains(PartitionOwners.ShardOf(partition));
 
     private void Forget(PartitionId partition)
     {
@@ -160,24 +234,134 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
 
     private async Task LoadAsync(List<int> shards)
     {
-        if (shards.Count == 0)
+        var epochs = shards.ToDictionary(
+            shard => shard,
+            shard => Volatile.Read(ref _epochs[shard])
+        );
+        ILookup<int, LogHead> heads;
+        try
         {
-            return;
-        }
-
-        // Discard the events that are still in memory for the partitions that will be reloaded.
-        foreach (var partition in parts.Engine.Partitions)
-        {
-            if (shards.Contains(PartitionOwners.ShardOf(partition)))
+            // Discard the events that are still in memory for the partitions that will be reloaded.
+            foreach (var partition in parts.Engine.Partitions.Where(id => IsIn(shards, id)))
             {
                 Forget(partition);
             }
+
+            var found = await _timeouts.RunAsync(
+                AllPartitions,
+                new ProgressWatch(parts.Time),
+                ct => parts.Database.Log.FindAsync(shards, ct),
+                parts.Stopping
+            );
+            heads = found.ToLookup(head => PartitionOwners.ShardOf(head.Partition));
+            parts.Health.Clear(WorkKind.Load, AllPartitions);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Report(WorkKind.Load, AllPartitions, failure);
+            await ReleaseAsync(shards, FirstRetryDelay);
+            return;
         }
 
-        var epochs = shards.ConvertAll(shard => Volatile.Read(ref _epochs[shard]));
-        var heads = await parts.Database.Log.FindAsync(shards, parts.Stopping);
-        await LoadAsync(heads);
+        // The metadata comes first, because all apps need it. Shards without partitions share a task.
+        var groups = shards
+            .GroupBy(shard =>
+                heads.Contains(shard) || shard == PartitionOwners.MetadataShard ? shard : -1
+            )
+            .OrderByDescending(group => group.Key == PartitionOwners.MetadataShard)
+            .Select(group => (Shards: group.ToList(), Heads: heads[group.Key].ToList()))
+            .ToList();
+        var loads = groups.ConvertAll(group => TryServeAsync(group.Shards, group.Heads, epochs));
+        var (served, partitions) = (0, 0);
+        for (var i = 0; i < loads.Count; i++)
+        {
+            if (await loads[i])
+            {
+                served += groups[i].Shards.Count;
+                partitions += groups[i].Heads.Count;
+            }
+        }
 
+        if (served > 0)
+        {
+            LeaseLog.Loaded(parts.Logger, served, partitions);
+        }
+    }
+
+    /// <summary>Loads the partitions of shards and serves them. Returns false after a failure.</summary>
+    private async Task<bool> TryServeAsync(
+        List<int> shards,
+        List<LogHead> heads,
+        Dictionary<int, long> epochs
+    )
+    {
+        var isServed = false;
+        try
+        {
+            // Load the partitions that failed last time first. If one fails again, the other
+            // partitions of its shard need not be read.
+            var retried = heads.FindAll(head => FailureOf(head.Partition).Attempts > 0);
+            if (await TryLoadAsync(retried) && await TryLoadAsync([.. heads.Except(retried)]))
+            {
+                await ServeAsync(shards, heads, epochs);
+                heads.ForEach(head => ClearFailure(head.Partition));
+                isServed = true;
+            }
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // Some events may not have been read, so load the shards again.
+            shards.ForEach(parts.Owners.Close);
+            heads.ForEach(head => AddFailure(head.Partition, failure));
+        }
+
+        var attempts = heads.Select(head => FailureOf(head.Partition).Attempts).Append(1).Max();
+        var delay =
+            FirstRetryDelay * attempts < MaxRetryDelay ? FirstRetryDelay * attempts : MaxRetryDelay;
+        var isOpen = isServed && !shards.Exists(parts.Owners.IsClosed);
+        parts.Start(() => ReleaseAsync(shards, isOpen ? TimeSpan.Zero : delay));
+        return isServed;
+    }
+
+    /// <summary>Loads partitions. Returns false if a load has failed.</summary>
+    private async Task<bool> TryLoadAsync(List<LogHead> heads)
+    {
+        // Wait for all loads. Otherwise a retry could load a partition that is still being loaded.
+        var areLoaded = true;
+        foreach (var load in heads.ConvertAll(TryLoadAsync))
+        {
+            areLoaded &= await load;
+        }
+
+        return areLoaded;
+    }
+
+    private async Task<bool> TryLoadAsync(LogHead head)
+    {
+        var slots = FailureOf(head.Partition).HasStalled ? _stalledLoads : _loads;
+        await slots.EnterAsync(CancellationToken.None);
+        try
+        {
+            await _engine.LoadAsync(head, parts.Stopping);
+            return true;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            AddFailure(head.Partition, failure);
+            return false;
+        }
+        finally
+        {
+            slots.Exit();
+        }
+    }
+
+    private async Task ServeAsync(
+        List<int> shards,
+        List<LogHead> heads,
+        Dictionary<int, long> epochs
+    )
+    {
         // A commit that finished during the reload may have queued events in memory. Discard those
         // events, because the events of these partitions are read from the store again.
         foreach (var head in heads)
@@ -204,12 +388,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
             }
         }
 
-        for (var i = 0; i < shards.Count; i++)
-        {
-            Open(shards[i], epochs[i]);
-        }
-
-        LeaseLog.Loaded(parts.Logger, shards.Count, heads.Count);
+        shards.ForEach(shard => Open(shard, epochs[shard]));
         foreach (var (partition, lanes) in opened)
         {
             await parts.Events.RunAsync(partition, lanes);
@@ -232,41 +411,50 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         }
     }
 
-    private async Task LoadAsync(IReadOnlyList<LogHead> heads)
+    private (int Attempts, bool HasStalled) FailureOf(PartitionId partition)
     {
-        var waiting = new Queue<LogHead>(heads);
-        List<Task> loads = [.. Enumerable.Range(0, LoadsMax).Select(_ => LoadAsync(waiting))];
-
-        // Wait for all loads before reporting a failure. Otherwise a retry could load a partition
-        // that is still being loaded.
-        foreach (var load in loads)
+        lock (_gate)
         {
-            await load.ConfigureAwait(
-                ConfigureAwaitOptions.ContinueOnCapturedContext
-                    | ConfigureAwaitOptions.SuppressThrowing
-            );
-        }
-
-        foreach (var load in loads)
-        {
-            await load;
+            return _failed.GetValueOrDefault(partition);
         }
     }
 
-    private async Task LoadAsync(Queue<LogHead> waiting)
+    private void AddFailure(PartitionId partition, Exception failure)
     {
-        while (true)
+        if (!parts.Owners.IsLocal(partition))
         {
-            LogHead? head;
-            lock (waiting)
-            {
-                if (!waiting.TryDequeue(out head))
-                {
-                    return;
-                }
-            }
+            // The shard has moved to another node during the load.
+            return;
+        }
 
-            await _engine.LoadAsync(head, parts.Stopping);
+        Report(WorkKind.Load, partition, failure);
+        lock (_gate)
+        {
+            _failed[partition] = (
+                _failed.GetValueOrDefault(partition).Attempts + 1,
+                failure.InnerException is TimeoutException
+            );
+        }
+    }
+
+    private void ClearFailure(PartitionId partition)
+    {
+        lock (_gate)
+        {
+            _failed.Remove(partition);
+            parts.Health.Clear(WorkKind.Load, partition);
+        }
+    }
+
+    private void Report(WorkKind kind, object subject, Exception failure)
+    {
+        if (!parts.Stopping.IsCancellationRequested && !parts.Ready.IsCanceled)
+        {
+            LeaseLog.LoadFailed(
+                parts.Logger,
+                subject is PartitionId id ? $"{id}: {failure.Message}" : failure.Message
+            );
+            parts.Health.Fail(kind, subject, failure.Message);
         }
     }
 }

@@ -294,21 +294,23 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
     }
 
     private void Wake() =>
-        _ = Task.Factory.StartNew(
-            static state =>
-            {
-                var self = (SwimMembership)state!;
-                self.Run(now =>
+        Task
+            .Factory.StartNew(
+                static state =>
                 {
-                    self._timerDue = TimeSpan.MaxValue;
-                    self._protocol.Tick(now);
-                });
-            },
-            this,
-            CancellationToken.None,
-            TaskCreationOptions.DenyChildAttach,
-            _parts.Scheduler
-        );
+                    var self = (SwimMembership)state!;
+                    self.Run(now =>
+                    {
+                        self._timerDue = TimeSpan.MaxValue;
+                        self._protocol.Tick(now);
+                    });
+                },
+                this,
+                CancellationToken.None,
+                TaskCreationOptions.DenyChildAttach,
+                _parts.Scheduler
+            )
+            .LogFailure(_log, "membership");
 
     /// <summary>
     /// Sends the pending messages, and sets the timer for the next tick of the protocol.
@@ -346,12 +348,13 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         if (Changed is not null && !_isNotifying)
         {
             _isNotifying = true;
-            _ = Task.Factory.StartNew(
-                RaiseChanged,
-                CancellationToken.None,
-                TaskCreationOptions.DenyChildAttach,
-                _parts.Scheduler
-            );
+            Task.Factory.StartNew(
+                    RaiseChanged,
+                    CancellationToken.None,
+                    TaskCreationOptions.DenyChildAttach,
+                    _parts.Scheduler
+                )
+                .LogFailure(_log, "membership");
         }
     }
 

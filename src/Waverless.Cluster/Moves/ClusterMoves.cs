@@ -1,5 +1,6 @@
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -159,6 +160,7 @@ internal sealed class ClusterMoves
 
                 await _parts.Follower.CheckAsync(_parts.Stopping);
                 await _imports.SweepAsync(_parts.Stopping);
+                _parts.Health.Clear(WorkKind.ShardCleanup, "unfinished imports");
                 _keeper.Signal();
             }
             catch (OperationCanceledException)
@@ -168,6 +170,7 @@ internal sealed class ClusterMoves
             catch (StorageException failure)
             {
                 Log.KeepingFailed(_parts.Logger, failure.Message);
+                _parts.Health.Fail(WorkKind.ShardCleanup, "unfinished imports", failure.Message);
             }
         }
     }

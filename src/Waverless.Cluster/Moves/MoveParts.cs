@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -41,6 +42,9 @@ internal sealed record MoveParts
 
     /// <summary>Starts background work on the node's scheduler.</summary>
     public required Action<Func<Task>> Start { get; init; }
+
+    /// <summary>Receives the outcomes of background work.</summary>
+    public required BackgroundHealth Health { get; init; }
 
     /// <summary>Completes when the node is ready to serve.</summary>
     public required Task Ready { get; init; }

@@ -1,4 +1,5 @@
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -67,10 +68,12 @@ internal sealed class ShardKeeper(
                 parts.OnStep(MoveStep.Remembered);
                 await OpenAssignedAsync();
                 await DeleteForeignAsync(map);
+                parts.Health.Clear(WorkKind.ShardCleanup, "moved partitions");
             }
             catch (StorageException failure)
             {
                 Log.KeepingFailed(parts.Logger, failure.Message);
+                parts.Health.Fail(WorkKind.ShardCleanup, "moved partitions", failure.Message);
                 await Task.Delay(MoveLimits.RetryDelay, parts.Time, CancellationToken.None);
                 Interlocked.Exchange(ref _state, 2);
             }

@@ -1,6 +1,7 @@
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Messaging;
@@ -165,6 +166,7 @@ internal sealed class ShardMover(MoveParts parts)
         try
         {
             await move.RunAsync();
+            parts.Health.Clear(WorkKind.ShardMove, $"node {to}");
             lock (_lock)
             {
                 _failed.Remove(to);
@@ -174,6 +176,7 @@ internal sealed class ShardMover(MoveParts parts)
         {
             parts.Metrics.Failed();
             Log.MoveFailed(parts.Logger, shards.Count, to, failure.Message);
+            parts.Health.Fail(WorkKind.ShardMove, $"node {to}", failure.Message);
             Failed(shards, to, move.HasOverflowed);
             move.Abort();
         }

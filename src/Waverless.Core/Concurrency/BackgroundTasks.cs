@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-
 namespace Waverless.Concurrency;
 
 /// <summary>
@@ -8,18 +6,21 @@ namespace Waverless.Concurrency;
 /// </summary>
 /// <param name="time">Clock of the node.</param>
 /// <param name="scheduler">Runs the work.</param>
-/// <param name="logger">Receives the exceptions of the work.</param>
+/// <param name="health">Receives the failures of the work.</param>
 /// <param name="pauses">Clock that measures the pauses between attempts.</param>
 /// <param name="activity">Counts the work. Null if it is not counted.</param>
-internal sealed partial class BackgroundTasks(
+internal sealed class BackgroundTasks(
     TimeProvider time,
     TaskScheduler scheduler,
-    ILogger logger,
+    BackgroundHealth health,
     TimeProvider pauses,
     NodeActivity? activity
 )
 {
     private volatile bool _isStopping;
+
+    /// <summary>Tracks the work that fails repeatedly.</summary>
+    public BackgroundHealth Health => health;
 
     /// <summary>Whether the node is stopping.</summary>
     public bool IsStopping => _isStopping;
@@ -35,7 +36,7 @@ internal sealed partial class BackgroundTasks(
 
     /// <summary>
     /// Starts background work. The work does not inherit the caller's execution context, so that
-    /// events do not run within an unrelated activity. Exceptions are logged.
+    /// events do not run within an unrelated activity. Exceptions are logged and reported.
     /// </summary>
     public void Start(Func<Task> work)
     {
@@ -68,14 +69,11 @@ internal sealed partial class BackgroundTasks(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            LogFailed(failure);
+            health.Crash("events or the cluster", failure);
         }
         finally
         {
             activity?.Exit();
         }
     }
-
-    [LoggerMessage(1103, LogLevel.Error, "A background task for events failed.")]
-    private partial void LogFailed(Exception failure);
 }

@@ -64,6 +64,12 @@ public static class WaverlessTelemetry
     /// <summary>Counter: deployments, by outcome (<c>deployed</c> or <c>rejected</c>).</summary>
     public const string Deployments = "waverless.app.deployments";
 
+    /// <summary>Counter: failed attempts of background work, by kind of work.</summary>
+    public const string BackgroundFailures = "waverless.background.failures";
+
+    /// <summary>Gauge: background tasks that keep failing. 0 on a healthy node.</summary>
+    public const string BackgroundFailing = "waverless.background.failing";
+
     /// <summary>Gauge: deployed apps.</summary>
     public const string Apps = "waverless.app.count";
 

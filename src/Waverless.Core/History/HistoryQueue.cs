@@ -1,3 +1,5 @@
+using Waverless.Concurrency;
+
 namespace Waverless.History;
 
 /// <summary>
@@ -17,6 +19,9 @@ internal sealed class HistoryQueue(
     private long _bytes;
     private bool _isWriting;
     private TaskCompletionSource? _flush;
+
+    /// <summary>Receives the outcome of each write.</summary>
+    public BackgroundHealth Health { get; init; } = new();
 
     /// <summary>Adds a record, or drops it if the queue is full.</summary>
     public void Add(byte[] record)
@@ -39,11 +44,14 @@ internal sealed class HistoryQueue(
             _isWriting = true;
         }
 
-        _ = Task.Factory.StartNew(
-            Write,
-            CancellationToken.None,
-            TaskCreationOptions.DenyChildAttach,
-            scheduler
+        Health.Observe(
+            Task.Factory.StartNew(
+                Write,
+                CancellationToken.None,
+                TaskCreationOptions.DenyChildAttach,
+                scheduler
+            ),
+            "the history"
         );
     }
 
@@ -86,7 +94,9 @@ internal sealed class HistoryQueue(
                 _bytes = 0;
             }
 
-            if (TryAppend(batch))
+            var failure = Append(batch);
+            Health.Report(WorkKind.History, "invocation history", failure);
+            if (failure is null)
             {
                 metrics.RecordStored(batch.Count);
             }
@@ -102,18 +112,18 @@ internal sealed class HistoryQueue(
     }
 
     /// <summary>
-    /// Writes a batch. Returns false if the store failed. Exceptions are caught, because callers
-    /// that wait for a flush must not wait forever.
+    /// Writes a batch. Returns the reason if the store failed, otherwise null. Exceptions are caught,
+    /// because callers that wait for a flush must not wait forever.
     /// </summary>
-    private bool TryAppend(List<byte[]> batch)
+    private string? Append(List<byte[]> batch)
     {
         try
         {
-            return store.Append(batch);
+            return store.Append(batch) ? null : "The folder of the history cannot be written";
         }
-        catch (Exception)
+        catch (Exception failure)
         {
-            return false;
+            return failure.Message;
         }
     }
 }

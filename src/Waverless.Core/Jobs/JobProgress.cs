@@ -72,7 +72,18 @@ internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
     {
         while (!runs.Tasks.IsStopping)
         {
-            var (job, number) = await runs.ReadAsync(id, CancellationToken.None);
+            Job? job;
+            ulong number;
+            try
+            {
+                (job, number) = await runs.ReadAsync(id, CancellationToken.None);
+            }
+            catch (StorageException)
+            {
+                // Skip this report while the partition is unavailable. A later report replaces it.
+                return true;
+            }
+
             if (job is not { State: JobState.Running } || job.Attempts != attempt)
             {
                 return false;

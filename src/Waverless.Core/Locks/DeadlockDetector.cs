@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Invocations;
 
 namespace Waverless.Locks;
@@ -13,6 +14,7 @@ namespace Waverless.Locks;
 /// </remarks>
 /// <param name="time">Clock of the node.</param>
 /// <param name="scheduler">Runs the checks.</param>
+/// <param name="health">Receives unexpected exceptions.</param>
 /// <param name="findInCluster">
 /// Finds invocations of this node that are part of a deadlock with other nodes, and describes the
 /// deadlock. Null if the node is not in a cluster.
@@ -21,6 +23,7 @@ namespace Waverless.Locks;
 internal sealed class DeadlockDetector(
     TimeProvider time,
     TaskScheduler scheduler,
+    BackgroundHealth health,
     Func<Task<List<(InvocationRef Waiter, string Deadlock)>>>? findInCluster,
     CancellationToken stopping
 )
@@ -70,11 +73,15 @@ internal sealed class DeadlockDetector(
             _isRunning = true;
         }
 
-        _ = Task.Factory.StartNew(
-            RunAsync,
-            CancellationToken.None,
-            TaskCreationOptions.DenyChildAttach,
-            scheduler
+        health.Observe(
+            Task.Factory.StartNew(
+                    RunAsync,
+                    CancellationToken.None,
+                    TaskCreationOptions.DenyChildAttach,
+                    scheduler
+                )
+                .Unwrap(),
+            "locks"
         );
     }
 
@@ -117,6 +124,7 @@ internal sealed class DeadlockDetector(
             if (findInCluster is not null && inCluster.IsCompleted && IsClusterDue())
             {
                 inCluster = EndInClusterAsync(findInCluster);
+                health.Observe(inCluster, "locks");
             }
         } while (Check());
     }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -28,6 +28,7 @@ internal sealed partial class LockLeases
     private readonly CommitPipeline _commits;
     private readonly TimeProvider _time;
     private readonly TaskScheduler _scheduler;
+    private readonly BackgroundHealth _health;
     private readonly IRemoteLocks? _remote;
     private readonly CancellationToken _stopping;
     private ulong _lastRequestId;
@@ -36,6 +37,7 @@ internal sealed partial class LockLeases
     /// <param name="commits">Stores the locks.</param>
     /// <param name="time">Clock of the node.</param>
     /// <param name="scheduler">Runs the renewal of leases.</param>
+    /// <param name="health">Receives unexpected exceptions.</param>
     /// <param name="bootId">Identifies the current process of the node.</param>
     /// <param name="remote">
     /// Requests locks from other nodes. Null if this node owns all partitions.
@@ -48,6 +50,7 @@ internal sealed partial class LockLeases
         CommitPipeline commits,
         TimeProvider time,
         TaskScheduler scheduler,
+        BackgroundHealth health,
         ulong bootId,
         IRemoteLocks? remote,
         TimeProvider? pauses,
@@ -55,10 +58,11 @@ internal sealed partial class LockLeases
     )
     {
         (_commits, _time, _scheduler, _remote) = (commits, time, scheduler, remote);
-        (BootId, _stopping) = (bootId, stopping);
+        (BootId, _health, _stopping) = (bootId, health, stopping);
         Deadlocks = new DeadlockDetector(
             pauses ?? time,
             scheduler,
+            health,
             remote is null ? null : () => remote.FindDeadlocksAsync(Waits),
             stopping
         );
@@ -414,28 +418,15 @@ internal sealed partial class LockLeases
         }
     }
 
-    [SuppressMessage(
-        "Usage",
-        "VSTHRD110:Observe result of async calls",
-        Justification = "The task throws only when the node stops, and that exception is caught."
-    )]
     private void Start(Func<Task> work) =>
-        Task
-            .Factory.StartNew(
-                async () =>
-                {
-                    try
-                    {
-                        await work();
-                    }
-                    catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-                    {
-                        // The node is stopping. Remaining locks are released when the node starts again.
-                    }
-                },
-                CancellationToken.None,
-                TaskCreationOptions.DenyChildAttach,
-                _scheduler
-            )
-            .Unwrap();
+        _health.Observe(
+            Task.Factory.StartNew(
+                    work,
+                    CancellationToken.None,
+                    TaskCreationOptions.DenyChildAttach,
+                    _scheduler
+                )
+                .Unwrap(),
+            "locks"
+        );
 }

@@ -20,6 +20,7 @@ internal sealed partial class Node
             new WarmMetrics(parts.Meters, parts.Labels),
             parts.Time,
             parts.Scheduler,
+            Health,
             parts.Loggers.CreateLogger("Waverless.Scheduling")
         );
 
@@ -35,7 +36,10 @@ internal sealed partial class Node
                 store,
                 _parts.Scheduler,
                 new HistoryMetrics(_parts.Meters, store)
-            );
+            )
+            {
+                Health = Health,
+            };
             recorder = new HistoryRecorder(queue, _parts.Settings.NodeId, _parts.Time, BootId);
             history = new InvocationHistory(store, queue);
         }

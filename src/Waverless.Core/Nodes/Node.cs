@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Concurrency;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
@@ -50,12 +51,14 @@ internal sealed partial class Node : IAsyncDisposable
         Catalog = new AppCatalog();
         BootId = (ulong)parts.Random.NextInt64(1, long.MaxValue);
         Backlog = new Backlog(settings.BacklogSoftMax, settings.BacklogHardMax);
+        Health = parts.Health ?? new BackgroundHealth(parts.DelayClock ?? parts.Time, eventLogger);
+        BackgroundMetrics.Observe(parts.Meters, Health);
         Warming = CreateWarming(parts);
         _spans = new InvocationSpans(settings.NodeId);
         _tasks = new BackgroundTasks(
             parts.Time,
             parts.Scheduler,
-            eventLogger,
+            Health,
             parts.DelayClock ?? parts.Time,
             parts.Activity
         );
@@ -125,6 +128,7 @@ internal sealed partial class Node : IAsyncDisposable
             _commits,
             parts.Time,
             parts.Scheduler,
+            Health,
             BootId,
             Connection?.Locks,
             parts.DelayClock,
@@ -215,6 +219,9 @@ internal sealed partial class Node : IAsyncDisposable
     public NodeId Id => new(_parts.Settings.NodeId);
 
     public AppCatalog Catalog { get; }
+
+    /// <summary>Tracks the background work that fails repeatedly.</summary>
+    public BackgroundHealth Health { get; }
 
     /// <summary>Collects function statistics and keeps instances warm.</summary>
     public AppWarming Warming { get; }

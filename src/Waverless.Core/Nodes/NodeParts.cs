@@ -76,6 +76,12 @@ internal sealed record NodeParts
     /// </summary>
     public Func<Task>? OpenOnDemand { get; init; }
 
+    /// <summary>
+    /// Tracks failing background work, also of components outside the node. Null to let the node
+    /// create its own tracker.
+    /// </summary>
+    public BackgroundHealth? Health { get; init; }
+
     /// <summary>Stores the history of invocations. Null if no history is kept.</summary>
     public IHistoryStore? History { get; init; }
 

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -75,6 +76,7 @@ internal sealed class PartitionDeadlines : IDisposable
         }
 
         _timer.Dispose();
+        Report(failure: null);
     }
 
     private void Wake()
@@ -183,8 +185,11 @@ internal sealed class PartitionDeadlines : IDisposable
                 var due = page.TakeWhile(key => key.DeadlineMs <= nowMs).ToList();
                 if (due.Count > 0 && !await _driver.ProcessDueAsync(_id, due))
                 {
+                    Report("The store rejected a commit");
                     return nowMs + (long)TimerLimits.RejectedDelay.TotalMilliseconds;
                 }
+
+                Report(failure: null);
 
                 if (_driver.Parts.NowMs < nowMs)
                 {
@@ -217,11 +222,19 @@ internal sealed class PartitionDeadlines : IDisposable
             if (_driver.IsRunning && !_disposed)
             {
                 Log.SweepFailed(_driver.Parts.Logger, failure, _id);
+                Report(failure.Message);
             }
 
             return _driver.Parts.NowMs + (long)RetryDelay.TotalMilliseconds;
         }
     }
+
+    private void Report(string? failure) =>
+        _driver.Parts.Tasks.Health.Report(
+            WorkKind.Deadlines,
+            _id,
+            Volatile.Read(ref _disposed) ? null : failure
+        );
 
     private void SetFrom(long fromMs)
     {

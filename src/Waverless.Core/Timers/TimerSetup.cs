@@ -59,6 +59,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
         {
             await parts.Tasks.DelayAsync(RetryDelay);
         }
+
+        parts.Tasks.Health.Clear(WorkKind.TimerSetup, app);
     }
 
     private async ValueTask<bool> TrySetUpAsync(string app)
@@ -85,6 +87,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             if (!parts.Tasks.IsStopping)
             {
                 Log.SetupFailed(parts.Logger, failure, app);
+                parts.Tasks.Health.Fail(WorkKind.TimerSetup, app, failure.Message);
             }
 
             return false;
@@ -239,6 +242,11 @@ internal sealed class TimerSetup(DeadlineParts parts)
         if (!result.IsCommitted)
         {
             Log.SetupRefused(parts.Logger, partition, result.Reason);
+            parts.Tasks.Health.Fail(
+                WorkKind.TimerSetup,
+                partition.App,
+                result.Reason ?? $"{result.Status}"
+            );
         }
 
         return result.IsCommitted;

@@ -20,6 +20,9 @@ internal sealed class NodeChecks(
     TimeProvider time
 )
 {
+    /// <summary>Maximum number of failing tasks that a finding names.</summary>
+    private const int NamedMax = 10;
+
     private static readonly TimeSpan ExpiryThreshold = TimeSpan.FromDays(30);
 
     public IEnumerable<Finding> RunAll()
@@ -32,6 +35,7 @@ internal sealed class NodeChecks(
             yield return CheckData();
         }
 
+        yield return CheckBackgroundWork();
         yield return CheckCgroups();
         if (node.Cluster is not null)
         {
@@ -95,6 +99,19 @@ internal sealed class NodeChecks(
                 "The node has the data that the cluster expects."
             );
     }
+
+    private Finding CheckBackgroundWork() =>
+        node.Health.Failing is { Count: > 0 } failing
+            ? new Finding(
+                "background work",
+                FindingStatus.Problem,
+                string.Join(" ", failing.Take(NamedMax).Select(work => work.Text))
+            )
+            {
+                Impact = string.Join(" ", failing.Select(work => work.Kind.Impact).Distinct()),
+                Fix = "Remove the cause. The node's log has the details.",
+            }
+            : new Finding("background work", FindingStatus.Ok, "No background work is failing.");
 
     private Finding CheckCgroups() =>
         runtimes.OfType<ProcessFunctionRuntime>().FirstOrDefault()?.LimitsSummary is { } bounds

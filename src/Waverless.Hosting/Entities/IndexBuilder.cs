@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Entities;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
@@ -29,11 +30,14 @@ internal sealed class IndexBuilder<T>(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var store = services.GetRequiredKeyedService<IKvStore>(app);
+        var health = services.GetRequiredService<BackgroundHealth>();
+        var subject = $"{typeof(T).Name} in app '{app}'";
         while (true)
         {
             try
             {
                 await store.BuildIndexesAsync<T>(Report, stoppingToken);
+                health.Clear(WorkKind.IndexBuild, subject);
                 if (_build is { } done)
                 {
                     Log.EntitiesUpdated(logger, typeof(T).Name, app, done.Read, done.Converted);
@@ -48,11 +52,13 @@ internal sealed class IndexBuilder<T>(
             catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
             {
                 Log.IndexNotBuilt(logger, invalid, typeof(T).Name, app);
+                health.GiveUp(WorkKind.IndexBuild, subject, invalid.Message);
                 return;
             }
             catch (Exception failure) when (failure is KvWriteException or StorageException)
             {
                 Log.IndexNotBuilt(logger, failure, typeof(T).Name, app);
+                health.Fail(WorkKind.IndexBuild, subject, failure.Message);
             }
 
             await Task.Delay(RetryDelay, time, stoppingToken);

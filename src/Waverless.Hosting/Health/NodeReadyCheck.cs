@@ -9,7 +9,7 @@ namespace Waverless.Hosting.Health;
 /// </summary>
 internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems apps) : IHealthCheck
 {
-    /// <summary>Maximum number of functions that a message names.</summary>
+    /// <summary>Maximum number of functions or tasks that a message names.</summary>
     private const int NamedMax = 10;
 
     public Task<HealthCheckResult> CheckHealthAsync(
@@ -21,6 +21,10 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
             : store.Problem is { } problem ? HealthCheckResult.Unhealthy(problem)
             : node.Cluster?.DataAlert is { } concern ? Of(concern)
             : apps.All is { Count: > 0 } missing ? Of(missing)
+            : node.Health.Failing is { Count: > 0 } failing
+                ? HealthCheckResult.Degraded(
+                    string.Join(" ", failing.Take(NamedMax).Select(work => work.Text))
+                )
             : node.Triggers.ArePaused
                 ? HealthCheckResult.Degraded(
                     "Triggers are paused. Calls are served, but events wait until the triggers "

@@ -1,5 +1,6 @@
 using Waverless.Cluster;
 using Waverless.Hosting.Health;
+using Waverless.Kv;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting.Views;
@@ -8,7 +9,7 @@ namespace Waverless.Hosting.Views;
 internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store, AppProblems apps)
 {
     /// <summary>
-    /// Maximum number of failing functions to report. They usually fail for a common reason.
+    /// Maximum number of failing functions or tasks to report. They usually fail for a common reason.
     /// </summary>
     private const int FailingMax = 20;
 
@@ -16,7 +17,11 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
     private const double MemoryShareMax = 0.9;
 
     public IEnumerable<Alert> Find() =>
-        FailureAlerts().Take(FailingMax).Concat(QueueAlerts()).Concat(MachineAlerts());
+        FailureAlerts()
+            .Take(FailingMax)
+            .Concat(BackgroundAlerts())
+            .Concat(QueueAlerts())
+            .Concat(MachineAlerts());
 
     private IEnumerable<Alert> FailureAlerts()
     {
@@ -42,6 +47,21 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
             }
         }
     }
+
+    private IEnumerable<Alert> BackgroundAlerts() =>
+        node
+            .Health.Failing.Take(FailingMax)
+            .Select(work =>
+                OfNode(true, "background_failing", $"{work.Text} {work.Kind.Impact}") with
+                {
+                    App =
+                        work.Subject is PartitionId { App: var app }
+                        && app != PartitionId.MetadataApp
+                            ? app
+                            : null,
+                    Count = work.Failures,
+                }
+            );
 
     private IEnumerable<Alert> QueueAlerts()
     {

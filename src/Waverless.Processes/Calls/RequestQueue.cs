@@ -118,7 +118,15 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
 
         for (var request = first; request is not null; request = Next(request))
         {
-            connection.Respond(request.Frame, await ExecuteAsync(request));
+            try
+            {
+                connection.Respond(request.Frame, await ExecuteAsync(request));
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // The process would otherwise wait forever for the response.
+                connection.Abort($"The node could not respond to a request: {e.Message}");
+            }
         }
     }
 

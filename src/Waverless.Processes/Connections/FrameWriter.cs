@@ -183,7 +183,7 @@ internal sealed class FrameWriter(Socket socket, FrameLimits limits, Action<stri
                 }
             }
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             lock (_gate)
             {

@@ -261,7 +261,7 @@ internal sealed class ProcessConnection : IDisposable
         {
             reason = e.Message;
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             reason = $"The connection failed: {e.Message}.";
         }

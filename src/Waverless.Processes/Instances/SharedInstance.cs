@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Processes.Wire;
 
 namespace Waverless.Processes.Instances;
@@ -172,7 +173,7 @@ internal sealed class SharedInstance(
             var instance = _running = await start(ct);
             var took = time.GetElapsedTime(since);
             Log.Started(log, app, instance.Connection.Hello.Pid, took.TotalMilliseconds);
-            _ = WatchAsync(instance, ct);
+            WatchAsync(instance, ct).LogFailure(log, "a process");
             return instance;
         }
         catch (StartFailedException e)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 
 namespace Waverless.Processes.Instances;
 
@@ -104,7 +105,7 @@ internal sealed class StandbySource(
             {
                 var closing = _closing.Token;
                 _next = Task.Run(() => PrepareAsync(pause, closing), CancellationToken.None);
-                _ = WatchAsync(_next);
+                WatchAsync(_next).LogFailure(log, "a standby process");
             }
         }
     }

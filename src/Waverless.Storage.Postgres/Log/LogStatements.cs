@@ -92,6 +92,21 @@ internal static class LogStatements
         SELECT batch FROM wv_log WHERE partition = $1 AND revision > $2 ORDER BY revision
         """;
 
+    /// <summary>
+    /// Returns the oldest entries after the checkpoint, up to a revision, a number and a total size.
+    /// </summary>
+    public const string ReadOldest = """
+        SELECT revision, batch FROM (
+            SELECT revision, batch,
+                sum(length(batch)) OVER (ORDER BY revision) - length(batch) AS earlier
+            FROM wv_log
+            WHERE partition = $1 AND revision <= $2
+                AND revision > (SELECT flushed FROM wv_partition WHERE id = $1)
+            ORDER BY revision LIMIT $3
+        ) AS oldest
+        WHERE earlier < $4 ORDER BY revision
+        """;
+
     /// <summary>Starts a checkpoint and returns its number.</summary>
     /// <remarks>
     /// The statement waits for any running statements of an earlier checkpoint that lost its

@@ -103,6 +103,31 @@ internal sealed class PostgresLog(
             ct
         );
 
+    public Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader) =>
+        connections.RunAsync(
+            async (connection, ct) =>
+            {
+                await using var command = Command(
+                    connection,
+                    LogStatements.ReadOldest,
+                    head.Id,
+                    (long)portion.Through,
+                    portion.EntriesMax,
+                    portion.BytesMax
+                );
+                await using var rows = await command.ExecuteReaderAsync(ct);
+                ulong? last = null;
+                while (await rows.ReadAsync(ct))
+                {
+                    last = (ulong)rows.GetInt64(0);
+                    reader.AddEntry(rows.GetFieldValue<byte[]>(1));
+                }
+
+                return last;
+            },
+            CancellationToken.None
+        );
+
     public ValueTask<LogOutcome> AppendAsync(
         LogHead head,
         ulong before,

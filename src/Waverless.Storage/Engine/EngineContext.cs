@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Diagnostics;
@@ -60,6 +61,11 @@ internal sealed class EngineContext
     /// Shared log that contains all commits. Null if the engine's own disk is the only copy.
     /// </summary>
     public LogSource? SharedLog { get; init; }
+
+    /// <summary>
+    /// Limits the number of partitions that copy a long log to their checkpoints at the same time.
+    /// </summary>
+    public Gate CatchUps { get; } = new(concurrency: 2, queueMax: int.MaxValue);
 
     /// <summary>Delegate that runs background work.</summary>
     public required Action<Action> Background

@@ -280,6 +280,19 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             {
                 CompleteRemaining(Unreadable(e));
             }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                log.Crash(e);
+                CompleteRemaining(
+                    new CommitResult(
+                        CommitStatus.Unknown,
+                        default,
+                        -1,
+                        CommitRejection.StorageFailed,
+                        e.Message
+                    )
+                );
+            }
         }
     }
 

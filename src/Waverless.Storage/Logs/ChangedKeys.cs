@@ -1,3 +1,4 @@
+using Waverless.Kv.Logs;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Moves;
@@ -5,63 +6,48 @@ using Waverless.Storage.Moves;
 namespace Waverless.Storage.Logs;
 
 /// <summary>
-/// Keys that were changed and ranges that were deleted in a partition since its last checkpoint. The
-/// keys do not include the partition's prefix. Thread-safe.
+/// Keys that were changed and ranges that were deleted by consecutive log entries of a partition.
+/// The keys do not include the partition's prefix. Not thread-safe.
 /// </summary>
-internal sealed class ChangedKeys
+internal sealed class ChangedKeys : ILogReader
 {
-    private readonly Lock _gate = new();
+    /// <summary>Approximate size of an array's header and its place in a collection.</summary>
+    private const int OverheadBytes = 56;
+
     private readonly HashSet<byte[]> _keys = new(SpanKeyComparer.Instance);
     private readonly List<(byte[] From, byte[] To)> _ranges = [];
 
     /// <summary>Deleted ranges. They must be applied before the keys.</summary>
-    public IReadOnlyList<(byte[] From, byte[] To)> Ranges
+    public IReadOnlyList<(byte[] From, byte[] To)> Ranges => _ranges;
+
+    /// <summary>Approximate memory in bytes that the keys and ranges use.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Adds a changed key.</summary>
+    public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        get
+        if (_keys.GetAlternateLookup<ReadOnlySpan<byte>>().Add(key))
         {
-            lock (_gate)
-            {
-                return [.. _ranges];
-            }
+            Bytes += key.Length + OverheadBytes;
         }
     }
 
-    /// <summary>Adds the keys and ranges of a batch.</summary>
-    public void Add(RecordBatch batch) => Add(batch.Read());
-
-    /// <summary>
-    /// Reads all remaining records from a reader and adds their keys and deleted ranges.
-    /// </summary>
-    public void Add(RecordReader reader)
+    /// <summary>Adds the keys and deleted ranges of an encoded batch.</summary>
+    public void AddEntry(ReadOnlySpan<byte> records)
     {
-        lock (_gate)
+        var reader = RecordBatch.Read(records);
+        while (reader.MoveNext())
         {
-            var keys = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
-            while (reader.MoveNext())
+            var key = reader.Key[MovedKeys.NumberBytes..];
+            if (reader.Kind == RecordKind.DeleteRange)
             {
-                var key = reader.Key[MovedKeys.NumberBytes..];
-                if (reader.Kind == RecordKind.DeleteRange)
-                {
-                    _ranges.Add((key.ToArray(), reader.Value[MovedKeys.NumberBytes..].ToArray()));
-                }
-                else
-                {
-                    keys.Add(key);
-                }
+                _ranges.Add((key.ToArray(), reader.Value[MovedKeys.NumberBytes..].ToArray()));
+                Bytes += key.Length + reader.Value.Length + (2 * OverheadBytes);
             }
-        }
-    }
-
-    /// <summary>
-    /// Merges in the changes that a failed checkpoint did not store, so that the next checkpoint
-    /// includes them.
-    /// </summary>
-    public void AddEarlier(ChangedKeys earlier)
-    {
-        lock (_gate)
-        {
-            _keys.UnionWith(earlier._keys);
-            _ranges.InsertRange(0, earlier._ranges);
+            else
+            {
+                AddRecord(key, default);
+            }
         }
     }
 
@@ -70,11 +56,8 @@ internal sealed class ChangedKeys
     /// </summary>
     public IReadOnlyList<byte[]> GetSortedKeys()
     {
-        lock (_gate)
-        {
-            var keys = _keys.ToArray();
-            Array.Sort(keys, static (a, b) => a.AsSpan().SequenceCompareTo(b));
-            return keys;
-        }
+        var keys = _keys.ToArray();
+        Array.Sort(keys, static (a, b) => a.AsSpan().SequenceCompareTo(b));
+        return keys;
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
@@ -21,6 +22,10 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
 
     private const int BatchBytesMax = 1024 * 1024;
 
+    // A read that was cancelled can still deliver records, on another thread.
+    private readonly Lock _gate = new();
+    private bool _isDisposed;
+
     private readonly RecordBatch _batch = new();
     private TableLoad? _load;
     private bool _isInOrder = true;
@@ -30,19 +35,36 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
     private int _keyBytes = MovedKeys.NumberBytes;
     private long _batchedBytes;
 
-    /// <summary>
-    /// Keys that were changed by the imported log entries. The partition's checkpoint in the shared
-    /// log does not contain these changes yet.
-    /// </summary>
-    public ChangedKeys Changed { get; } = new();
+    /// <summary>Advances with each record and entry.</summary>
+    public ProgressWatch Progress { get; } = new(context.Time);
 
     /// <summary>Number of log entries that were read.</summary>
-    public int Entries { get; private set; }
+    public long Entries { get; private set; }
 
     /// <summary>Total size of the log entries.</summary>
     public long EntryBytes { get; private set; }
 
     public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            ImportRecord(key, value);
+            Progress.Advance();
+        }
+    }
+
+    public void AddEntry(ReadOnlySpan<byte> records)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            ImportEntry(records);
+            Progress.Advance();
+        }
+    }
+
+    private void ImportRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         _isInOrder =
             _isInOrder && key.SequenceCompareTo(_key.AsSpan(MovedKeys.NumberBytes.._keyBytes)) > 0;
@@ -75,11 +97,10 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
         }
     }
 
-    public void AddEntry(ReadOnlySpan<byte> records)
+    private void ImportEntry(ReadOnlySpan<byte> records)
     {
         CompleteLoad();
         var reader = RecordBatch.Read(records);
-        Changed.Add(reader);
         Entries++;
         EntryBytes += records.Length;
         while (reader.MoveNext())
@@ -113,8 +134,15 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
         WriteBatch();
     }
 
-    /// <summary>Deletes the files of an incomplete import.</summary>
-    public void Dispose() => _load?.Dispose();
+    /// <summary>Deletes the files of an incomplete import, and rejects further records.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _load?.Dispose();
+        }
+    }
 
     /// <summary>
     /// Makes the bulk-loaded checkpoint records visible, so that records written later overwrite them.

@@ -85,7 +85,7 @@ internal sealed class LogQueue(
             _isSending = true;
         }
 
-        _ = RunAsync(new ValueTask<LogOutcome>(LogOutcome.Written), []);
+        log.Observe(RunAsync(new ValueTask<LogOutcome>(LogOutcome.Written), []));
     }
 
     /// <summary>
@@ -118,7 +118,7 @@ internal sealed class LogQueue(
         AnnounceIfPossible(group);
         if (isFirst)
         {
-            _ = RunAsync(sending, [group]);
+            log.Observe(RunAsync(sending, [group]));
         }
         else
         {

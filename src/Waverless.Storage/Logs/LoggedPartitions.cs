@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Apply;
@@ -19,6 +20,7 @@ internal sealed class LoggedPartitions(
 )
 {
     private readonly Lock _gate = new();
+    private readonly LoadTimeouts _timeouts = new();
     private readonly Dictionary<PartitionId, Task<Partition>> _opening = [];
 
     // For each partition whose last load failed, the newest revision that this node has seen.
@@ -56,15 +58,21 @@ internal sealed class LoggedPartitions(
         try
         {
             using var reader = new LogImport(context, import.Number);
-            var read = await source.Log.ReadAsync(head, reader, ct);
+            var read = await _timeouts.RunAsync(
+                head.Partition,
+                reader.Progress,
+                ct => source.Log.ReadAsync(head, reader, ct),
+                ct
+            );
             reader.Flush();
             if (known > read.Revision)
             {
-                read = await SkipRevisionsAsync(read, import.Number, known, reader.Changed);
+                read = await SkipRevisionsAsync(read, import.Number, known);
             }
 
             var partition = import.Complete(read);
             partition.Log!.AddImported(reader);
+            partition.Log.CheckpointIfDue(read.Revision, partition.Queue!.OpenConfirmed);
             _seenRevisions.TryRemove(head.Partition, out _);
             return partition;
         }
@@ -78,12 +86,7 @@ internal sealed class LoggedPartitions(
     /// Skips revision numbers after the database has lost commits of a partition. This prevents the
     /// reuse of revisions that this node has already seen.
     /// </summary>
-    private async Task<LogHead> SkipRevisionsAsync(
-        LogHead head,
-        uint number,
-        ulong known,
-        ChangedKeys changed
-    )
+    private async Task<LogHead> SkipRevisionsAsync(LogHead head, uint number, ulong known)
     {
         var batch = new RecordBatch();
         var (keys, now) = (new PartitionKeys(number), context.Time.GetUtcNow());
@@ -104,7 +107,6 @@ internal sealed class LoggedPartitions(
         }
 
         context.WriteOrThrow(batch, sync: false);
-        changed.Add(batch);
         return head with { Revision = revision };
     }
 
@@ -136,9 +138,11 @@ internal sealed class LoggedPartitions(
             FirstRevision.Begin(batch, new PartitionKeys(0), first, FirstRevision.CreationTimeMs);
         }
 
-        var head = await source.Log.OpenAsync(
+        var start = new LogStart(context.Incarnation, first, batch.Memory);
+        var head = await _timeouts.RunAsync(
             id,
-            new(context.Incarnation, first, batch.Memory),
+            new ProgressWatch(context.Time),
+            ct => source.Log.OpenAsync(id, start, ct),
             default
         );
         return await LoadAsync(head, default);

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
@@ -11,9 +12,15 @@ namespace Waverless.Storage.Logs;
 
 /// <summary>
 /// Copies the changed records of a partition to the checkpoint of the shared log, so that the log
-/// stays short. The partition accepts commits while the copy runs. Not thread-safe: the partition's
-/// sequencer calls one method at a time.
+/// stays short. The partition accepts commits while the copy runs. A failed checkpoint is retried until
+/// it succeeds. Thread-safe.
 /// </summary>
+/// <remarks>
+/// The changed keys are usually kept in memory. After a load, after a failure, or if they need too much
+/// memory, they are read from the log in portions instead, and each portion is a checkpoint of its own.
+/// The values can be newer than a checkpoint's revision. That does no harm, because a load applies all
+/// later log entries.
+/// </remarks>
 internal sealed class PartitionCheckpoint(
     EngineContext context,
     LogSource source,
@@ -24,75 +31,251 @@ internal sealed class PartitionCheckpoint(
     /// <summary>Size of the log in bytes at which a checkpoint starts.</summary>
     public const long LogBytesMax = 4 * 1024 * 1024;
 
-    private volatile bool _isClosed;
-    private ChangedKeys _changed = new();
-    private long _bytes;
-    private int _entries;
-    private volatile Task _running = Task.CompletedTask;
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// Adds the changes of imported log entries to the next checkpoint. The checkpoint replaces those
-    /// entries, so it must contain their changes.
-    /// </summary>
+    /// <summary>Time without progress that counts as a failed attempt.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly ProgressWatch _progress = new(context.Time);
+    private volatile bool _isClosed;
+
+    // Keys that have changed since the last checkpoint began. Null if they must be read from the log.
+    private ChangedKeys? _changed;
+    private long _bytes;
+    private long _entries;
+
+    // Revision of the newest log entry in _changed. Null while only a part of an entry is marked.
+    private ulong? _revision;
+
+    // Completes when no checkpoint is running or waiting for a retry. Null if there is none.
+    private TaskCompletionSource? _running;
+    private TaskCompletionSource? _pause;
+
+    /// <summary>Counts the log entries that were imported, which the checkpoint does not cover.</summary>
     public void AddImported(LogImport loaded)
     {
-        _changed.AddEarlier(loaded.Changed);
-        _bytes += loaded.EntryBytes;
-        _entries += loaded.Entries;
+        lock (_gate)
+        {
+            _bytes += loaded.EntryBytes;
+            _entries += loaded.Entries;
+        }
     }
 
     /// <summary>Records the keys of an encoded batch that was appended to the log.</summary>
     public void MarkChanged(ReadOnlySpan<byte> records)
     {
-        _changed.Add(RecordBatch.Read(records));
-        _bytes += records.Length;
-        _entries++;
+        lock (_gate)
+        {
+            _changed?.AddEntry(records);
+            if (_changed?.Bytes > source.ChangedKeyBytesMax)
+            {
+                _changed = null;
+            }
+
+            _bytes += records.Length;
+            _entries++;
+            _revision = null;
+        }
     }
 
     /// <summary>
-    /// Starts a checkpoint if the log is long and no other checkpoint is running.
+    /// Starts a checkpoint if the log is long and no other checkpoint is running. Call this method
+    /// after all batches of a log entry are marked.
     /// </summary>
-    /// <param name="revision">Revision of the checkpoint.</param>
-    /// <param name="openView">Opens a snapshot of the partition at this revision.</param>
+    /// <param name="revision">Revision of the log entry.</param>
+    /// <param name="openView">Opens a snapshot of the confirmed commits of the partition.</param>
     public void StartIfDue(ulong revision, Func<IKeyspaceView> openView)
     {
-        if ((_bytes >= LogBytesMax || _entries >= source.CheckpointEntries) && _running.IsCompleted)
+        Backlog? due;
+        lock (_gate)
         {
-            Start(revision, openView());
+            _revision = revision;
+            if (_running is not null || (due = TakeIfDue()) is null)
+            {
+                return;
+            }
+
+            _running = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+
+        source.Health.Observe(RunAsync(due, openView), "checkpoints");
+    }
+
+    /// <summary>Stops a running checkpoint, and starts no more.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            _pause?.TrySetResult();
         }
     }
 
     /// <summary>Stops a running checkpoint and waits for it.</summary>
     public Task CloseAsync()
     {
-        _isClosed = true;
-        return _running;
+        Close();
+        lock (_gate)
+        {
+            return _running?.Task ?? Task.CompletedTask;
+        }
     }
 
-    private void Start(ulong revision, IKeyspaceView view)
+    private Backlog? TakeIfDue()
     {
-        var changed = _changed;
+        if (
+            _isClosed
+            || _revision is not { } revision
+            || (_bytes < LogBytesMax && _entries < source.CheckpointEntries)
+        )
+        {
+            return null;
+        }
+
+        var due = new Backlog(revision) { Changed = _changed };
         (_changed, _bytes, _entries) = (new ChangedKeys(), 0, 0);
-        _running = RunAsync(changed, view, revision);
+        return due;
     }
 
-    private async Task RunAsync(ChangedKeys changed, IKeyspaceView view, ulong revision)
+    private async Task RunAsync(Backlog? due, Func<IKeyspaceView> openView)
+    {
+        while (due is not null)
+        {
+            var delay = FirstRetryDelay;
+            while (!_isClosed && !await TryWriteAsync(due, openView))
+            {
+                await PauseAsync(delay);
+                delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
+            }
+
+            source.Health.Clear(WorkKind.Checkpoint, head.Partition);
+            lock (_gate)
+            {
+                // The log can have become long again, and no further commit may follow.
+                if ((due = TakeIfDue()) is null)
+                {
+                    _running!.SetResult();
+                    _running = null;
+                }
+            }
+        }
+    }
+
+    private async Task PauseAsync(TimeSpan delay)
+    {
+        var pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (_isClosed)
+            {
+                return;
+            }
+
+            _pause = pause;
+        }
+
+        await using var timer = context.Time.CreateTimer(
+            static state => ((TaskCompletionSource)state!).TrySetResult(),
+            pause,
+            delay,
+            Timeout.InfiniteTimeSpan
+        );
+        await pause.Task;
+    }
+
+    private async Task<bool> TryWriteAsync(Backlog due, Func<IKeyspaceView> openView)
     {
         try
         {
-            using (view)
+            var isWritten = due.TakeChanged() is { } changed
+                ? await WatchAsync(WriteAsync(changed, due.Revision, openView))
+                : await CatchUpAsync(due.Revision, openView);
+            if (!isWritten)
             {
-                await source.Log.CheckpointAsync(head, revision, Read(changed, view));
+                // Usually another node owns the partition, and this copy is about to be deleted. A late
+                // statement of an earlier attempt has the same effect, so the changes must be kept.
+                Fail("Another owner or another checkpoint has taken over");
             }
+
+            return isWritten;
         }
-        catch (StorageException e)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // The checkpoint failed, so the next checkpoint must also write these changed keys.
-            _changed.AddEarlier(changed);
             if (!_isClosed)
             {
                 Log.CheckpointFailed(context.Logger, head.Partition, e.Message);
+                Fail(e.Message);
             }
+
+            return false;
+        }
+    }
+
+    /// <summary>Writes a checkpoint for each portion of the log, up to a revision.</summary>
+    private async Task<bool> CatchUpAsync(ulong revision, Func<IKeyspaceView> openView)
+    {
+        var portion = new LogPortion(revision, source.CheckpointEntries, LogBytesMax);
+        while (true)
+        {
+            await context.CatchUps.EnterAsync(CancellationToken.None);
+            try
+            {
+                ThrowIfClosed();
+                var changed = new ChangedKeys();
+                if (
+                    await WatchAsync(source.Log.ReadOldestAsync(head, portion, changed))
+                    is not { } last
+                )
+                {
+                    return true;
+                }
+
+                if (!await WatchAsync(WriteAsync(changed, last, openView)))
+                {
+                    return false;
+                }
+
+                source.Health.Clear(WorkKind.Checkpoint, head.Partition);
+                if (last == revision)
+                {
+                    return true;
+                }
+            }
+            finally
+            {
+                context.CatchUps.Exit();
+            }
+        }
+    }
+
+    private async Task<bool> WriteAsync(
+        ChangedKeys changed,
+        ulong revision,
+        Func<IKeyspaceView> openView
+    )
+    {
+        using var view = openView();
+        return await source.Log.CheckpointAsync(head, revision, Read(changed, view));
+    }
+
+    /// <summary>Waits for a database operation, and reports it while it makes no progress.</summary>
+    private async Task<T> WatchAsync<T>(Task<T> operation)
+    {
+        while (!await _progress.WaitAsync(operation, StallTimeout, CancellationToken.None))
+        {
+            Fail("The database does not respond");
+        }
+
+        return await operation;
+    }
+
+    private void Fail(string reason)
+    {
+        if (!_isClosed)
+        {
+            source.Health.Fail(WorkKind.Checkpoint, head.Partition, reason);
         }
     }
 
@@ -119,6 +302,8 @@ internal sealed class PartitionCheckpoint(
 
             ThrowIfClosed();
 
+            _progress.Advance();
+
             // A deleted key needs a null value. Do not use a conditional expression here: it would
             // convert a null array to an empty ReadOnlyMemory<byte>.
             ReadOnlyMemory<byte>? value = null;
@@ -139,6 +324,23 @@ internal sealed class PartitionCheckpoint(
                 StorageError.Closed,
                 $"storage: this node no longer uses its copy of {head.Partition}"
             );
+        }
+    }
+
+    /// <summary>The log entries up to a revision, which a checkpoint must cover.</summary>
+    private sealed class Backlog(ulong revision)
+    {
+        public ulong Revision => revision;
+
+        /// <summary>Keys that the entries have changed. Null if they must be read from the log.</summary>
+        public ChangedKeys? Changed { get; set; }
+
+        /// <summary>Returns the keys and releases them, so that a failed attempt keeps no memory.</summary>
+        public ChangedKeys? TakeChanged()
+        {
+            var changed = Changed;
+            Changed = null;
+            return changed;
         }
     }
 }

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Apply;
@@ -77,6 +78,10 @@ internal sealed class PartitionLog
         {
             // It is unknown whether the records are stored.
         }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            _source.Health.Crash("commits", failure);
+        }
 
         _context.Metrics?.RecordWrite(began, records.Length, outcome == LogOutcome.Written);
         return outcome;
@@ -146,7 +151,7 @@ internal sealed class PartitionLog
 
     /// <summary>Starts a checkpoint if enough was written since the last one.</summary>
     /// <param name="revision">Revision of the last confirmed commit.</param>
-    /// <param name="openView">Opens a snapshot of the partition at this revision.</param>
+    /// <param name="openView">Opens a snapshot of the confirmed commits of the partition.</param>
     public void CheckpointIfDue(ulong revision, Func<IKeyspaceView> openView)
     {
         if (!_isLost)
@@ -167,7 +172,7 @@ internal sealed class PartitionLog
     public void Abandon()
     {
         _isLost = true;
-        _ = _checkpoint.CloseAsync();
+        _checkpoint.Close();
     }
 
     /// <summary>
@@ -178,7 +183,27 @@ internal sealed class PartitionLog
         if (!_isLost)
         {
             _isLost = true;
+            _checkpoint.Close();
             _source.OnLost(_head.Partition, outcome);
+        }
+    }
+
+    /// <summary>
+    /// Reports an unexpected exception in the processing of commits. The partition is loaded again,
+    /// because the state of its local copy is unknown.
+    /// </summary>
+    public void Crash(Exception failure)
+    {
+        _source.Health.Crash("commits", failure);
+        MarkLost(LogOutcome.Unknown);
+    }
+
+    /// <summary>Calls <see cref="Crash"/> if a task that no code awaits fails.</summary>
+    public void Observe(Task task)
+    {
+        if (!task.IsCompletedSuccessfully)
+        {
+            task.OnFailure(Crash);
         }
     }
 

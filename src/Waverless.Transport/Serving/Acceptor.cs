@@ -61,7 +61,7 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
             Log.Refused(node.Logger, $"node {channel.Peer}", e.Message);
             await RejectAsync(channel, e, patience.Token);
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException)
+        catch (Exception e) when (e is not (ObjectDisposedException or OutOfMemoryException))
         {
             Log.Refused(node.Logger, $"node {channel.Peer}", e.Message);
             channel.Abort(TransportErrorCode.Malformed);

@@ -60,6 +60,9 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     /// <summary>Returns whether the node crashes right before a commit.</summary>
     public Func<PartitionId, Commit, bool>? CrashBefore { get; set; }
 
+    /// <summary>Whether reads of events fail as they do during an outage of a database.</summary>
+    public bool AreEventsUnreadable { get; set; }
+
     public void Crash()
     {
         _crashed = true;
@@ -174,7 +177,9 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
     )
     {
         await AliveAsync();
-        return await _inner.ReadEventsAsync(p, query, after, limit, ct);
+        return AreEventsUnreadable
+            ? throw new StorageException(StorageError.Unavailable, "no database")
+            : await _inner.ReadEventsAsync(p, query, after, limit, ct);
     }
 
     public ValueTask<IReadOnlyList<string>> ReadEventFunctionsAsync(

@@ -7,6 +7,7 @@ namespace Waverless.Storage.Logs;
 /// <summary>A shared log with one partition, whose appends can be delayed.</summary>
 internal sealed class TestLog : ISharedLog
 {
+    private readonly List<(ulong Revision, byte[] Records)> _entries = [];
     private ulong _last;
 
     /// <summary>Completes when the next append may take effect.</summary>
@@ -45,6 +46,15 @@ internal sealed class TestLog : ISharedLog
         return head;
     }
 
+    public Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader)
+    {
+        var entries = _entries.FindAll(entry =>
+            entry.Revision > Checkpoint.Revision && entry.Revision <= portion.Through
+        );
+        entries.ForEach(entry => reader.AddEntry(entry.Records));
+        return Task.FromResult<ulong?>(entries.Count == 0 ? null : entries[^1].Revision);
+    }
+
     public async ValueTask<LogOutcome> AppendAsync(
         LogHead head,
         ulong before,
@@ -67,6 +77,7 @@ internal sealed class TestLog : ISharedLog
         _last = revision;
         Entries++;
         Batches.Add(records.ToArray());
+        _entries.Add((revision, records.ToArray()));
         return LogOutcome.Written;
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using PlacementMap = Waverless.Cluster.Placement.PlacementMap;
 
@@ -17,6 +18,7 @@ namespace Waverless.Cluster.Moves;
 /// <param name="bootId">Identifies this start of the node.</param>
 /// <param name="life">Restarts all loops that watch the metadata.</param>
 /// <param name="time">The clock of the node.</param>
+/// <param name="health">Receives the outcome of each attempt to read the map.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class MapFollower(
     MapStore store,
@@ -26,9 +28,12 @@ internal sealed class MapFollower(
     ulong bootId,
     MetadataRestartSignal life,
     TimeProvider time,
+    BackgroundHealth health,
     ILogger logger
 )
 {
+    private const string Subject = "placement map";
+
     private readonly TaskCompletionSource _caughtUp = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -93,7 +98,11 @@ internal sealed class MapFollower(
     public Task RunAsync(CancellationToken ct) =>
         MetadataLoop.RunAsync(
             FollowAsync,
-            failure => Log.MapUnreachable(logger, failure.Message),
+            failure =>
+            {
+                Log.MapUnreachable(logger, failure.Message);
+                health.Fail(WorkKind.Metadata, Subject, failure.Message);
+            },
             MoveLimits.RetryDelay,
             life,
             time,
@@ -200,6 +209,7 @@ internal sealed class MapFollower(
             ApplyMap(found.Map);
         }
 
+        health.Clear(WorkKind.Metadata, Subject);
         Changed?.Invoke();
         await foreach (var change in store.WatchAsync(position, ct))
         {

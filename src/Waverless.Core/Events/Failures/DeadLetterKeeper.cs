@@ -80,18 +80,17 @@ internal sealed class DeadLetterKeeper : IDisposable
         using var turn = await LockAsync(CancellationToken.None);
         foreach (var partition in partitions)
         {
-            var functions = await _parts.Engine.ReadEventFunctionsAsync(
-                partition,
-                EventState.Dead,
-                CancellationToken.None
-            );
-            foreach (var function in functions)
+            while (
+                !_parts.Tasks.IsStopping
+                && _parts.IsLocal(partition)
+                && await TryLoadAsync(partition) is { } failure
+            )
             {
-                await foreach (var letter in ReadAsync(partition, function, default))
-                {
-                    Index.Add(letter.Id, letter.FailedMs, letter.Record.EncodedBytes);
-                }
+                _parts.Tasks.Health.Fail(WorkKind.DeadLetterRead, partition, failure);
+                await _parts.Tasks.DelayAsync(MinCheckInterval);
             }
+
+            _parts.Tasks.Health.Clear(WorkKind.DeadLetterRead, partition);
         }
 
         // Set the expiry timer again, because the loaded dead letters may expire before it fires.
@@ -176,6 +175,32 @@ internal sealed class DeadLetterKeeper : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
+    /// <summary>Adds a partition's dead letters to the index. Returns the reason of a failure, or null.</summary>
+    private async Task<string?> TryLoadAsync(PartitionId partition)
+    {
+        try
+        {
+            var functions = await _parts.Engine.ReadEventFunctionsAsync(
+                partition,
+                EventState.Dead,
+                CancellationToken.None
+            );
+            foreach (var function in functions)
+            {
+                await foreach (var letter in ReadAsync(partition, function, default))
+                {
+                    Index.Add(letter.Id, letter.FailedMs, letter.Record.EncodedBytes);
+                }
+            }
+
+            return null;
+        }
+        catch (StorageException failure)
+        {
+            return failure.Message;
+        }
+    }
+
     private bool HasRoom(string app) => Index.BytesOf(app) < _parts.DeadLetters.PerAppBytesMax;
 
     private void ResumeIfRoom(string app)
@@ -212,6 +237,11 @@ internal sealed class DeadLetterKeeper : IDisposable
         foreach (var ofApp in old.GroupBy(id => id.Partition.App))
         {
             var removed = await RemoveAsync([.. ofApp]);
+            _parts.Tasks.Health.Report(
+                WorkKind.DeadLetterPurge,
+                ofApp.Key,
+                removed < ofApp.Count() ? "The store rejected the deletion" : null
+            );
             _parts.Metrics.Dropped(ofApp.Key, "expired", removed);
             Log.DeadLettersExpired(_parts.Logger, ofApp.Key, removed, retention);
         }

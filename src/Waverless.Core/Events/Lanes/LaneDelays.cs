@@ -242,6 +242,8 @@ internal sealed class LaneDelays(PartitionInbox inbox, FunctionLane lane, EventP
                 await parts.Tasks.DelayAsync(ReadRetryDelay);
             }
         }
+
+        parts.Records.ReadEnded(inbox.Id);
     }
 
     private LaneReadLimit GetReadLimit()

@@ -89,7 +89,7 @@ internal sealed class LaneReader(
             try
             {
                 await ReadAsync(CancellationToken.None);
-                return;
+                break;
             }
             catch (StorageException failure)
             {
@@ -97,6 +97,8 @@ internal sealed class LaneReader(
                 await parts.Tasks.DelayAsync(ReadRetryDelay);
             }
         }
+
+        parts.Records.ReadEnded(inbox.Id);
     }
 
     private bool NeedsKeyRead()

@@ -26,7 +26,17 @@ internal sealed class EventRecords(
         await TryCommitAsync(partition, commit) == CommitStatus.Committed;
 
     /// <summary>Commits an update of event records and returns the status of the commit.</summary>
-    public async ValueTask<CommitStatus> TryCommitAsync(PartitionId partition, Commit commit)
+    public async ValueTask<CommitStatus> TryCommitAsync(PartitionId partition, Commit commit) =>
+        (await SendAsync(partition, commit)).Status;
+
+    /// <summary>Commits changes to event records. Returns the reason of a failure, or null.</summary>
+    public async ValueTask<string?> CommitOrExplainAsync(PartitionId partition, Commit commit) =>
+        (await SendAsync(partition, commit)).Failure;
+
+    private async ValueTask<(CommitStatus Status, string? Failure)> SendAsync(
+        PartitionId partition,
+        Commit commit
+    )
     {
         commit.Stamp(default, tasks.NowMs, catalog.Current.Version);
         try
@@ -37,12 +47,12 @@ internal sealed class EventRecords(
                 Log.BookkeepingRefused(logger, partition, result.Reason);
             }
 
-            return result.Status;
+            return (result.Status, result.IsCommitted ? null : result.Reason ?? $"{result.Status}");
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             Log.BookkeepingFailed(logger, failure, partition);
-            return CommitStatus.Unknown;
+            return (CommitStatus.Unknown, failure.Message);
         }
     }
 
@@ -79,6 +89,13 @@ internal sealed class EventRecords(
     }
 
     /// <summary>Logs that events could not be read.</summary>
-    public void ReadFailed(PartitionId partition, Exception failure) =>
+    public void ReadFailed(PartitionId partition, Exception failure)
+    {
         Log.ReadFailed(logger, failure, partition);
+        tasks.Health.Fail(WorkKind.EventRead, partition, failure.Message);
+    }
+
+    /// <summary>Reports that a loop that reads events has succeeded or was stopped.</summary>
+    public void ReadEnded(PartitionId partition) =>
+        tasks.Health.Clear(WorkKind.EventRead, partition);
 }

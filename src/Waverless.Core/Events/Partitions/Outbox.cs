@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -34,6 +35,9 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
     private volatile bool _isStopped;
 
+    // Why a commit for the current page failed. Null if none has failed.
+    private string? _failure;
+
     private bool IsStopped => _isStopped || parts.Tasks.IsStopping;
 
     /// <summary>Stops sending events. Called when another node takes over the partition.</summary>
@@ -53,11 +57,38 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         do
         {
             Interlocked.Exchange(ref _state, 1);
-            while (!IsStopped && await SendPageAsync())
+            while (!IsStopped && await TrySendPageAsync())
             {
                 await Task.Yield();
             }
         } while (!IsStopped && Interlocked.CompareExchange(ref _state, 0, 1) != 1);
+
+        parts.Tasks.Health.Clear(WorkKind.Outbox, source);
+    }
+
+    /// <summary>Sends a page and reports the outcome. Returns whether to continue.</summary>
+    private async ValueTask<bool> TrySendPageAsync()
+    {
+        _failure = null;
+        try
+        {
+            var hasMore = await SendPageAsync();
+            parts.Tasks.Health.Report(WorkKind.Outbox, source, _failure);
+            return hasMore;
+        }
+        catch (StorageException failure)
+        {
+            parts.Tasks.Health.Fail(WorkKind.Outbox, source, failure.Message);
+            await parts.Tasks.DelayAsync(RetryDelay);
+            return parts.IsLocal(source);
+        }
+    }
+
+    private async ValueTask<bool> CommitAsync(PartitionId partition, Commit commit)
+    {
+        var failure = await parts.Records.CommitOrExplainAsync(partition, commit);
+        _failure ??= failure;
+        return failure is null;
     }
 
     /// <summary>Sends one page of events. Returns whether there may be more.</summary>
@@ -91,7 +122,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             sent.Sent(item.Position);
         }
 
-        var isSent = sent.OperationCount > 0 && await parts.Records.CommitAsync(source, sent);
+        var isSent = sent.OperationCount > 0 && await CommitAsync(source, sent);
         if (isSent)
         {
             Failpoints.Hit(Failpoint.OutboxSent);
@@ -158,7 +189,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 return true;
             }
 
-            if (!await parts.Records.CommitAsync(target, accept))
+            if (!await CommitAsync(target, accept))
             {
                 return false;
             }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -188,9 +189,10 @@ internal sealed class PartitionInbox : IDisposable
                 var commit = new Commit();
                 if (Completions.TakeInto(commit) is { } taken)
                 {
-                    var committed = await _parts.Records.CommitAsync(Id, commit);
-                    taken.Settle(committed);
-                    if (!committed)
+                    var failure = await _parts.Records.CommitOrExplainAsync(Id, commit);
+                    _parts.Tasks.Health.Report(WorkKind.Completions, Id, failure);
+                    taken.Settle(failure is null);
+                    if (failure is not null)
                     {
                         return;
                     }
@@ -315,12 +317,22 @@ internal sealed class PartitionInbox : IDisposable
     private void FlushLater()
     {
         var isOver = _parts.Tasks.IsStopping || Ownership.HasEnded;
-        if (!isOver && Interlocked.Exchange(ref _willFlush, 1) == 0)
+        if (isOver)
+        {
+            _parts.Tasks.Health.Clear(WorkKind.Completions, Id);
+        }
+        else if (Interlocked.Exchange(ref _willFlush, 1) == 0)
         {
             _parts.Tasks.Start(async () =>
             {
                 await _parts.Tasks.DelayAsync(RetryDelay);
                 Interlocked.Exchange(ref _willFlush, 0);
+                if (Completions.Count == 0)
+                {
+                    // Another commit has included the completions.
+                    _parts.Tasks.Health.Clear(WorkKind.Completions, Id);
+                }
+
                 await FlushAsync();
             });
         }

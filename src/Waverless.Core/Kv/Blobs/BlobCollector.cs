@@ -17,6 +17,8 @@ internal sealed class BlobCollector : IDisposable
 {
     private const int ChunksPerCommit = 64;
 
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
     private readonly IStorageEngine _engine;
     private readonly SystemCommits _commits;
     private readonly BackgroundTasks _tasks;
@@ -158,34 +160,51 @@ internal sealed class BlobCollector : IDisposable
 
     private async Task RunAsync(PartitionId partition)
     {
-        try
+        while (_states.TryGetValue(partition, out var seen))
         {
-            while (_states.TryGetValue(partition, out var seen))
+            try
             {
                 await CollectAsync(partition);
-                if (_states.TryRemove(new KeyValuePair<PartitionId, int>(partition, seen)))
-                {
-                    return;
-                }
             }
-        }
-        catch (StorageException)
-        {
-            // The store is closed or failed. The next start of the node checks the partition again.
-            _states.TryRemove(partition, out _);
+            catch (StorageException failure)
+            {
+                if (!_tasks.IsStopping && _isLocal(partition))
+                {
+                    _tasks.Health.Fail(WorkKind.BlobPurge, partition, failure.Message);
+                    await _tasks.DelayAsync(RetryDelay);
+                    continue;
+                }
+
+                // The next owner of the partition, or the next start of the node, checks it again.
+            }
+
+            _tasks.Health.Clear(WorkKind.BlobPurge, partition);
+            if (_states.TryRemove(new KeyValuePair<PartitionId, int>(partition, seen)))
+            {
+                return;
+            }
         }
     }
 
     private async Task CollectAsync(PartitionId partition)
     {
         var arrived = _arrived.TryRemove(partition, out _);
-        await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners()))
+        try
         {
-            var id = BlobKeys.IdOf(owner.Key.Span);
-            if (!_writing.ContainsKey(id) && Leases?.HasLease(id) != true)
+            await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners()))
             {
-                await MarkIfOrphanAsync(partition, id, new KvKey(owner.Value), arrived);
+                var id = BlobKeys.IdOf(owner.Key.Span);
+                if (!_writing.ContainsKey(id) && Leases?.HasLease(id) != true)
+                {
+                    await MarkIfOrphanAsync(partition, id, new KvKey(owner.Value), arrived);
+                }
             }
+        }
+        catch (StorageException) when (arrived)
+        {
+            // Other nodes may still be writing the blobs that were not checked.
+            _arrived[partition] = true;
+            throw;
         }
 
         await foreach (var doomed in EntriesAsync(partition, BlobKeys.DeletionMarks()))
@@ -245,6 +264,7 @@ internal sealed class BlobCollector : IDisposable
             return;
         }
 
+        ThrowIfFailed(result);
         Failpoints.Hit(Failpoint.BlobDoomed);
         Owners.Untrack(partition, key, id);
     }
@@ -258,10 +278,7 @@ internal sealed class BlobCollector : IDisposable
             commit.Delete(chunk.Key.Span, KeyArea.System);
             if (++count % ChunksPerCommit == 0)
             {
-                if (!await CommitAsync(partition, commit))
-                {
-                    return;
-                }
+                await CommitAsync(partition, commit);
 
                 commit = new Commit();
             }
@@ -271,8 +288,16 @@ internal sealed class BlobCollector : IDisposable
         await CommitAsync(partition, commit);
     }
 
-    private async ValueTask<bool> CommitAsync(PartitionId partition, Commit commit) =>
-        (await _commits.CommitAsync(partition, commit, CancellationToken.None)).IsCommitted;
+    private async ValueTask CommitAsync(PartitionId partition, Commit commit) =>
+        ThrowIfFailed(await _commits.CommitAsync(partition, commit, CancellationToken.None));
+
+    private static void ThrowIfFailed(in CommitResult result)
+    {
+        if (!result.IsCommitted)
+        {
+            throw new StorageException(StorageError.Failed, result.Reason ?? $"{result.Status}");
+        }
+    }
 
     private async IAsyncEnumerable<KvEntry> EntriesAsync(PartitionId partition, KvRange range)
     {

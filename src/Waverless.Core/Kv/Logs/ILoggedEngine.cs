@@ -1,3 +1,5 @@
+using Waverless.Concurrency;
+
 namespace Waverless.Kv.Logs;
 
 /// <summary>
@@ -11,7 +13,8 @@ internal interface ILoggedEngine
 
     /// <summary>Reads a partition from the log and replaces the engine's copy of it.</summary>
     /// <exception cref="StorageException">
-    /// The database cannot be reached, another node owns the partition, or the disk has failed.
+    /// The database cannot be reached, another node owns the partition, or the disk has failed. If
+    /// the load made no progress, the inner exception is a <see cref="TimeoutException"/>.
     /// </exception>
     Task LoadAsync(LogHead head, CancellationToken ct);
 }
@@ -41,4 +44,13 @@ internal sealed record LogSource
 
     /// <summary>Number of log entries after which a partition is copied to its checkpoint.</summary>
     public int CheckpointEntries { get; init; } = 10_000;
+
+    /// <summary>
+    /// Maximum memory in bytes for the keys that have changed in a partition since its checkpoint. If
+    /// the keys need more, the next checkpoint reads them from the log.
+    /// </summary>
+    public long ChangedKeyBytesMax { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>Receives the outcomes of checkpoints.</summary>
+    public BackgroundHealth Health { get; init; } = new();
 }

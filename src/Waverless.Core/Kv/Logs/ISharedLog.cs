@@ -27,6 +27,14 @@ internal interface ISharedLog
     /// </exception>
     Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct);
 
+    /// <summary>Reads the oldest log entries that the checkpoint does not cover.</summary>
+    /// <param name="head">Head that was returned when the log was opened.</param>
+    /// <param name="portion">Limits the entries that are read.</param>
+    /// <param name="reader">Receives the entries in order.</param>
+    /// <returns>Revision of the last entry that was read. Null if there was none.</returns>
+    /// <exception cref="StorageException">The database cannot be reached.</exception>
+    Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader);
+
     /// <summary>
     /// Appends a group of commits as one log entry. Completes when the outcome is known or the wait
     /// times out. The call cannot be cancelled, because the entry may already be stored.
@@ -79,6 +87,12 @@ internal interface ILogReader
     /// </summary>
     void AddEntry(ReadOnlySpan<byte> records);
 }
+
+/// <summary>Limits a read of the oldest log entries.</summary>
+/// <param name="Through">Revision of the newest entry that may be read.</param>
+/// <param name="EntriesMax">Maximum number of entries.</param>
+/// <param name="BytesMax">Total size of the entries after which no further entry is read.</param>
+internal readonly record struct LogPortion(ulong Through, int EntriesMax, long BytesMax);
 
 /// <summary>Result of appending to the shared log.</summary>
 internal enum LogOutcome

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 
@@ -14,6 +15,7 @@ internal sealed class LoadMonitor : IDisposable
     private readonly WarmKeeper _keeper;
     private readonly LoadGauge _gauge;
     private readonly TaskScheduler _scheduler;
+    private readonly BackgroundHealth _health;
     private readonly ITimer _timer;
     private volatile bool _isPaused = true;
     private volatile bool _isDisposed;
@@ -24,10 +26,12 @@ internal sealed class LoadMonitor : IDisposable
         WarmKeeper keeper,
         LoadGauge gauge,
         TimeProvider time,
-        TaskScheduler scheduler
+        TaskScheduler scheduler,
+        BackgroundHealth health
     )
     {
         (_statistics, _keeper, _gauge, _scheduler) = (characters, keeper, gauge, scheduler);
+        _health = health;
         _timer = time.CreateTimer(
             static state => ((LoadMonitor)state!).Tick(),
             this,
@@ -68,12 +72,15 @@ internal sealed class LoadMonitor : IDisposable
         );
 
     private void Tick() =>
-        _ = Task.Factory.StartNew(
-            static state => ((LoadMonitor)state!).Sample(),
-            this,
-            CancellationToken.None,
-            TaskCreationOptions.DenyChildAttach,
-            _scheduler
+        _health.Observe(
+            Task.Factory.StartNew(
+                static state => ((LoadMonitor)state!).Sample(),
+                this,
+                CancellationToken.None,
+                TaskCreationOptions.DenyChildAttach,
+                _scheduler
+            ),
+            "the node's load"
         );
 
     private void Sample()

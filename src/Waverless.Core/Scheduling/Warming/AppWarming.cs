@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Loads;
 
@@ -18,6 +19,7 @@ internal sealed class AppWarming : IDisposable
         WarmMetrics metrics,
         TimeProvider time,
         TaskScheduler scheduler,
+        BackgroundHealth health,
         ILogger logger
     )
     {
@@ -25,7 +27,7 @@ internal sealed class AppWarming : IDisposable
         Keeper = new WarmKeeper(catalog, Statistics, time, scheduler, logger);
         Chains = new ChainWarmer(catalog, Keeper, time);
         Gauge = gauge;
-        Monitor = new LoadMonitor(Statistics, Keeper, gauge, time, scheduler);
+        Monitor = new LoadMonitor(Statistics, Keeper, gauge, time, scheduler, health);
         _metrics = metrics;
         _metrics.Observe(Keeper, Chains, Statistics);
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -157,8 +158,15 @@ internal sealed class ClockGuard : IDisposable
     {
         while (!_parts.Tasks.IsStopping && !await TryCorrectAsync(partition))
         {
+            _parts.Tasks.Health.Fail(
+                WorkKind.ClockCorrection,
+                partition,
+                "The store rejected a read or a commit"
+            );
             await _parts.Tasks.DelayAsync(RetryDelay);
         }
+
+        _parts.Tasks.Health.Clear(WorkKind.ClockCorrection, partition);
     }
 
     private async Task<bool> TryCorrectAsync(PartitionId partition)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -34,9 +35,16 @@ internal sealed class ClusterSimNode
         Transport = sim.Network.Join(self.Address, Scheduler);
         Engine = new MemoryStorageEngine(null, disk);
         var database = sim.Database?.For(self);
+        var loggers = NullLoggerFactory.Instance;
+        var health = new BackgroundHealth(sim.Loop.Clock, loggers.CreateLogger("Waverless.Events"));
         if (database is not null)
         {
-            ((ILoggedEngine)Engine).UseLog(sim.Database!.SourceOf(database));
+            ((ILoggedEngine)Engine).UseLog(
+                sim.Database!.SourceOf(database) with
+                {
+                    Health = health,
+                }
+            );
             _runtime.Traits = _runtime.Traits with { IsContained = sim.Database.StartsEarly };
         }
 
@@ -52,7 +60,8 @@ internal sealed class ClusterSimNode
                 Scheduler = Scheduler,
                 Random = new Random(sim.Loop.Random.Next()),
                 Meters = Meters,
-                Loggers = NullLoggerFactory.Instance,
+                Loggers = loggers,
+                Health = health,
                 Settings = sim.Settings with { NodeId = id },
                 Layouts = sim.Layouts[id],
                 Schedulers = new SchedulerCatalog([], new Random((int)id), sim.Loop.Clock),

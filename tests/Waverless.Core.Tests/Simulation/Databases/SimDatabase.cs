@@ -46,6 +46,15 @@ internal sealed class SimDatabase(SimLoop loop)
     /// <summary>The failure of the server. Null if it does not fail.</summary>
     public SimOutage? Outage { get; init; }
 
+    /// <summary>Runs before a partition is read. Can delay the read, or make it fail.</summary>
+    public Func<PartitionId, ILogReader, CancellationToken, Task>? BeforeRead { get; set; }
+
+    /// <summary>Runs before the partitions of shards are listed.</summary>
+    public Func<Task>? BeforeFind { get; set; }
+
+    /// <summary>Runs before a checkpoint is written, with its number of records.</summary>
+    public Action<int>? BeforeCheckpoint { get; set; }
+
     /// <summary>The content of the current server.</summary>
     public SimTables Tables { get; private set; } = new();
 
@@ -83,6 +92,7 @@ internal sealed class SimDatabase(SimLoop loop)
         var source = database.SourceOf(keepsScheduler: true) with
         {
             CheckpointEntries = CheckpointEntries,
+            ChangedKeyBytesMax = 8 * 1024,
         };
         return Defect == SimDatabaseDefect.NoLeaseCheck
             ? source with

@@ -11,11 +11,13 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
 {
     private const int TriesMax = 10;
 
-    public Task<IReadOnlyList<LogHead>> FindAsync(
+    public async Task<IReadOnlyList<LogHead>> FindAsync(
         IReadOnlyCollection<int> shards,
         CancellationToken ct
-    ) =>
-        database.RunAsync<IReadOnlyList<LogHead>>(() =>
+    )
+    {
+        await (database.BeforeFind?.Invoke() ?? Task.CompletedTask);
+        return await database.RunAsync<IReadOnlyList<LogHead>>(() =>
             [
                 .. database
                     .Tables.Partitions.Where(entry =>
@@ -24,6 +26,7 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
                     .Select(entry => HeadOf(entry.Key, entry.Value)),
             ]
         );
+    }
 
     public Task<LogHead> OpenAsync(PartitionId partition, LogStart first, CancellationToken ct) =>
         database.RunAsync(() =>
@@ -49,6 +52,7 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
 
     public async Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct)
     {
+        await (database.BeforeRead?.Invoke(head.Partition, reader, ct) ?? Task.CompletedTask);
         var (claimed, records, entries) = await database.RunAsync(() =>
         {
             Demand(head.Partition);
@@ -71,6 +75,19 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
         }
 
         return claimed;
+    }
+
+    public async Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader)
+    {
+        var entries = await database.RunAsync(() =>
+            database
+                .Tables.Partitions[head.Id]
+                .Entries.Where(entry => entry.Key <= portion.Through)
+                .Take(portion.EntriesMax)
+                .ToList()
+        );
+        entries.ForEach(entry => reader.AddEntry(entry.Value));
+        return entries.Count == 0 ? null : entries[^1].Key;
     }
 
     public async ValueTask<LogOutcome> AppendAsync(
@@ -107,6 +124,7 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
     )
     {
         var list = changes.ToList();
+        database.BeforeCheckpoint?.Invoke(list.Count);
         return database.RunAsync(() =>
         {
             var partition = database.Tables.Partitions[head.Id];

@@ -1,0 +1,97 @@
+namespace Waverless.Concurrency;
+
+/// <summary>A kind of background work that reports to <see cref="BackgroundHealth"/>.</summary>
+/// <param name="Name">Value of the metric label <c>work</c>.</param>
+/// <param name="Title">Start of a sentence about the work. The subject of the work follows.</param>
+/// <param name="Impact">Consequence of a lasting failure.</param>
+internal sealed record WorkKind(string Name, string Title, string Impact)
+{
+    public static WorkKind Checkpoint { get; } =
+        new(
+            "checkpoint",
+            "The checkpoint of",
+            "The partition's log in the database grows, and failovers take longer."
+        );
+
+    public static WorkKind Load { get; } =
+        new("load", "Loading", "Requests for these keys get status 503.") { IsUrgent = true };
+
+    public static WorkKind Outbox { get; } =
+        new("outbox", "Sending the messages of", "Messages to other partitions are delayed.");
+
+    public static WorkKind Completions { get; } =
+        new(
+            "completions",
+            "Completing the events of",
+            "Completed events run again after a restart."
+        );
+
+    public static WorkKind EventRead { get; } =
+        new("event_read", "Reading the events of", "The events are delayed.");
+
+    public static WorkKind Deadlines { get; } =
+        new(
+            "deadlines",
+            "Processing the timers and expired keys of",
+            "Timers are late, and expired keys use space."
+        );
+
+    public static WorkKind TimerSetup { get; } =
+        new("timer_setup", "Setting up the timers of app", "New and changed timers do not fire.");
+
+    public static WorkKind ClockCorrection { get; } =
+        new(
+            "clock_correction",
+            "Correcting the due times in",
+            "Timers and delayed messages are late."
+        );
+
+    public static WorkKind DeadLetterRead { get; } =
+        new(
+            "dead_letter_read",
+            "Reading the dead letters of",
+            "The dead letters are not counted and do not expire."
+        );
+
+    public static WorkKind DeadLetterPurge { get; } =
+        new(
+            "dead_letter_purge",
+            "Deleting the expired dead letters of app",
+            "The dead letters use space."
+        );
+
+    public static WorkKind BlobPurge { get; } =
+        new("blob_purge", "Deleting the unused blobs of", "The blobs use space.");
+
+    public static WorkKind IndexBuild { get; } =
+        new("index_build", "Indexing or migrating", "Queries that need a new index fail.");
+
+    public static WorkKind History { get; } =
+        new("history", "Writing the", "Invocations are missing from the history.");
+
+    public static WorkKind Metadata { get; } =
+        new("metadata", "Following the cluster's", "The node misses changes in the cluster.");
+
+    public static WorkKind ShardMove { get; } =
+        new("shard_move", "Moving shards to", "The shards stay on this node.");
+
+    public static WorkKind ShardCleanup { get; } =
+        new(
+            "shard_cleanup",
+            "Opening or deleting",
+            "Moved partitions are unavailable or use space."
+        );
+
+    public static WorkKind Unexpected { get; } =
+        new(
+            "unexpected",
+            "A background task for",
+            "Work can be delayed until the node is restarted."
+        )
+        {
+            IsUrgent = true,
+        };
+
+    /// <summary>Whether the work counts as failing after its first failure.</summary>
+    public bool IsUrgent { get; private init; }
+}
