@@ -61,6 +61,7 @@ internal static class CommandTree
             RepairCommand.Create(),
             PostgresCommands.CreateAttach(),
             PostgresCommands.CreateDetach(),
+            PostgresCommands.CreateMarkRestored(),
             CheckCommand.Create(),
             AuditCommand.Create(),
             WaitCommand.Create(),

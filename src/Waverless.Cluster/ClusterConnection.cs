@@ -78,7 +78,7 @@ internal sealed class ClusterConnection : IClusterConnection
             Homes,
             remote,
             gate,
-            new ClusterSecret(time),
+            new ClusterSecret(time, cluster.Database?.Restore ?? 0),
             VersionOf,
             cluster.Database is null ? null : new CommandIds(bootId)
         );

@@ -66,7 +66,10 @@ internal sealed class ClusterMember : IClusterMember
                 Self,
                 _restartSignal,
                 _time
-            );
+            )
+            {
+                Restore = connection.Parts.Database?.Restore ?? 0,
+            };
             Catalog = CreateCatalog(depot);
             Deployer = new ClusterDeployer(Catalog, PresentNodes, _time);
         }
@@ -146,6 +149,7 @@ internal sealed class ClusterMember : IClusterMember
             return;
         }
 
+        await Triggers!.PauseIfRestoredAsync(ct);
         _services.Tasks.Start(() => Triggers!.RunAsync(_connection.Stopping));
         _services.Tasks.Start(() => Catalog.RunAsync(_connection.Stopping));
         // If catching up with the cluster takes too long, the node starts with its local state. The
@@ -180,7 +184,19 @@ internal sealed class ClusterMember : IClusterMember
             return;
         }
 
-        Homes.SuspendAll(DataAlert.Replaced(Self).Text);
+        if (Leases is { } leases)
+        {
+            leases.Evict(DataAlert.IdTaken(Self));
+        }
+        else
+        {
+            StopServing(DataAlert.Replaced(Self));
+        }
+    }
+
+    private void StopServing(DataAlert reason)
+    {
+        Homes.SuspendAll(reason.Text);
         _services.Handover.End();
         foreach (var partition in _connection.Engine.Inner.Partitions)
         {
@@ -276,6 +292,7 @@ internal sealed class ClusterMember : IClusterMember
                     Deadlines = _services.Deadlines,
                     Locks = _services.Locks,
                     Arrived = _services.PartitionArrived,
+                    StopServing = StopServing,
                     RestartSignal = _restartSignal,
                     Start = _services.Tasks.Start,
                     Health = _services.Tasks.Health,

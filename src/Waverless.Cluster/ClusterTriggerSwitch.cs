@@ -52,6 +52,9 @@ internal sealed class ClusterTriggerSwitch(
     /// </summary>
     private string AppliedKey => $"{CommandKey}/{self}";
 
+    /// <inheritdoc cref="Leases.ClusterDatabase.Restore"/>
+    public long Restore { get; init; }
+
     /// <summary>Whether triggers are paused on this node.</summary>
     public bool ArePaused => own.ArePaused;
 
@@ -70,6 +73,13 @@ internal sealed class ClusterTriggerSwitch(
     /// Completes <see cref="CaughtUp"/> although the last command may not be applied yet.
     /// </summary>
     public void SkipCatchUp() => _caughtUp.TrySetResult();
+
+    /// <summary>
+    /// If the database was ever restored, pauses this node until it has read the last command. No
+    /// event then runs even if the node starts before the metadata is available.
+    /// </summary>
+    public ValueTask PauseIfRestoredAsync(CancellationToken ct) =>
+        Restore == 0 ? default : own.SetPausedAsync(true, ct);
 
     public async ValueTask PauseAsync(CancellationToken ct = default) =>
         await WaitAppliedAsync(await PublishAsync(true, ct), ct);
@@ -123,6 +133,7 @@ internal sealed class ClusterTriggerSwitch(
 
     private async Task FollowAsync(CancellationToken ct)
     {
+        await PublishRestoreAsync(ct);
         var into = new ArrayBufferWriter<byte>(16);
         while (true)
         {
@@ -145,6 +156,26 @@ internal sealed class ClusterTriggerSwitch(
                 _caughtUp.TrySetResult();
                 await WaitForCommandAsync(position, ct);
             }
+        }
+    }
+
+    /// <summary>Pauses the cluster once for each restore.</summary>
+    private async Task PublishRestoreAsync(CancellationToken ct)
+    {
+        if (Restore == 0)
+        {
+            return;
+        }
+
+        KvKey done = string.Create(CultureInfo.InvariantCulture, $"restored/{Restore}");
+        var batch = new KvBatch()
+            .RequireAbsent(done)
+            .Set(done, Paused)
+            .Set((KvKey)CommandKey, Paused);
+        var result = await metadata.CommitAsync(batch, ct);
+        if (result.Status is not (CommitStatus.Committed or CommitStatus.ConditionFailed))
+        {
+            throw Unreachable(result.Reason);
         }
     }
 

@@ -17,6 +17,22 @@ internal sealed record DataAlert(string Code, string Text)
     /// <summary>Code for a node that another process with the same id has replaced.</summary>
     public const string NodeReplaced = "node_replaced";
 
+    /// <summary>The problem of a node whose database was replaced with a backup while it was running.</summary>
+    public static DataAlert Restored { get; } =
+        new(
+            "database_restored",
+            "The database was restored from a backup while this host was running. The host serves no "
+                + "data. Restart it."
+        );
+
+    /// <summary>Returns the problem of a node whose id belongs to another host of its database.</summary>
+    public static DataAlert IdTaken(NodeId node) =>
+        new(
+            NodeReplaced,
+            $"Another host has the node id {node} and has replaced this one. This host serves no "
+                + "data. Restart it, so that it gets a new id."
+        );
+
     /// <summary>
     /// Returns the problem to report when a newer process with the same node id has replaced this
     /// process.
@@ -34,14 +50,14 @@ internal sealed record DataAlert(string Code, string Text)
     /// </summary>
     public static DataAlert? Of(ClusterMember member)
     {
+        if (member.Leases is { } leases)
+        {
+            return leases.Eviction ?? leases.Alert;
+        }
+
         if (member.Members.IsReplaced)
         {
             return Replaced(member.Self);
-        }
-
-        if (member.Leases is { } leases)
-        {
-            return leases.Alert;
         }
 
         if (member.Moves is not { } moves)

@@ -162,7 +162,14 @@ public sealed class WaverlessOptions
     /// name. Letters, digits, <c>-</c> and <c>.</c> are allowed.
     /// </summary>
     /// <value>Default: <c>waverless</c>.</value>
-    public string ClusterName { get; set; } = "waverless";
+    public string ClusterName
+    {
+        get => ConfiguredClusterName ?? "waverless";
+        set => ConfiguredClusterName = value;
+    }
+
+    /// <summary>The value of <see cref="ClusterName"/> if it was set. Otherwise null.</summary>
+    internal string? ConfiguredClusterName { get; private set; }
 
     /// <summary>
     /// Folder that contains the cluster's certificates. A relative path starts at the folder of the

@@ -52,7 +52,7 @@ internal static class NodeEndpoint
                 host.Length == 0
                 || host[0] is '/' or '@'
                 || host.StartsWith("localhost", StringComparison.OrdinalIgnoreCase)
-                || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip))
+                || (IPEndPoint.TryParse(host, out var at) && IPAddress.IsLoopback(at.Address))
             );
 
     /// <summary>Returns this machine's address in the network of the database.</summary>

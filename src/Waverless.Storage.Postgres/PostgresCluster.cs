@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -6,7 +5,7 @@ using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
-using Waverless.Messaging;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
 using Waverless.Storage.Postgres.Log;
 using Waverless.Storage.Postgres.Registry;
@@ -17,9 +16,15 @@ namespace Waverless.Storage.Postgres;
 /// <summary>
 /// Registers a host as a node of the cluster whose data is in a PostgreSQL database.
 /// </summary>
+/// <param name="options">The settings.</param>
+/// <param name="clusterName">The configured name of the cluster. Null to accept any name.</param>
+/// <param name="services">The host's services, which may contain a data source.</param>
+/// <param name="time">The clock.</param>
+/// <param name="loggers">Creates the logger.</param>
 internal sealed class PostgresCluster(
     PostgresOptions options,
-    string clusterName,
+    string? clusterName,
+    IServiceProvider services,
     TimeProvider time,
     ILoggerFactory loggers
 ) : ISharedDatabase, IAsyncDisposable
@@ -31,6 +36,7 @@ internal sealed class PostgresCluster(
 
     private readonly Lock _gate = new();
     private readonly ILogger _logger = loggers.CreateLogger("Waverless.Storage.Postgres");
+    private DataSources? _sources;
     private SharedCluster? _joined;
 
     /// <summary>Connections to the database. Available after <see cref="Join"/>.</summary>
@@ -48,7 +54,9 @@ internal sealed class PostgresCluster(
     {
         lock (_gate)
         {
-            return _joined ??= Task.Run(JoinAsync).GetAwaiter().GetResult();
+            // Services are resolved on the caller's thread, which may hold locks of the container.
+            var sources = _sources ??= DataSourceChoice.Choose(options, services, _logger);
+            return _joined ??= Task.Run(() => JoinAsync(sources)).GetAwaiter().GetResult();
         }
     }
 
@@ -59,46 +67,25 @@ internal sealed class PostgresCluster(
             await registry.DisposeAsync();
         }
 
-        if (Functions is { } functions)
-        {
-            await functions.DisposeAsync();
-        }
-
-        if (Connections is { } connections)
-        {
-            await connections.DisposeAsync();
-        }
+        Functions?.Dispose();
+        await (Connections?.DisposeAsync() ?? default);
+        await (_sources?.DisposeAsync() ?? default);
     }
 
-    private async Task<SharedCluster> JoinAsync()
+    private async Task<SharedCluster> JoinAsync(DataSources sources)
     {
-        if (string.IsNullOrWhiteSpace(options.ConnectionString))
+        foreach (var (found, meant) in options.UnknownKeys)
         {
-            throw new ClusterSetupException(
-                "'Waverless:Postgres:ConnectionString' is not set; expected a connection string, such "
-                    + "as 'Host=db;Username=app;Password=...;Database=app'."
-            );
+            PostgresLogMessages.UnknownSetting(_logger, found, meant);
         }
 
-        try
-        {
-            Connections = new PostgresConnections(options.ConnectionString);
-            Functions = new FunctionConnections(options.ConnectionString);
-        }
-        catch (ArgumentException e)
-        {
-            throw new ClusterSetupException(
-                $"The connection string for PostgreSQL is invalid: {e.Message}",
-                e
-            );
-        }
-
-        WarnIfPlain(Connections.Settings);
+        WarnIfPlain(sources.Settings);
         var began = time.GetTimestamp();
         while (true)
         {
             try
             {
+                Connections ??= await ClusterTables.ConnectAsync(sources, options.Schema, default);
                 return await JoinAsync(Connections);
             }
             catch (StorageException e)
@@ -124,60 +111,64 @@ internal sealed class PostgresCluster(
 
     private async Task<SharedCluster> JoinAsync(PostgresConnections connections)
     {
-        var (name, authority) = await ClusterTables.OpenAsync(connections, clusterName, time);
-        var address = await NodeEndpoint.FindAsync(options, connections.Settings);
-        var (id, nodes) = await connections.RunAsync(
-            (connection, ct) => AddNodeAsync(connection, address, ct),
+        var address = await NodeEndpoint.FindAsync(options, connections.Sources.Settings);
+        var tables = await ClusterTables.OpenAsync(
+            connections,
+            clusterName,
+            isRestored: false,
             default
         );
-        var self = new ClusterNode(address with { Id = id }, options.Roles)
+        Report(connections, tables);
+        var node = new ClusterNode(address, options.Roles)
         {
             Weight = options.Weight,
             Tags = [.. options.Tags],
             HttpAddress = options.Url,
         };
-        var resolver = new LogResolver(connections, time, _logger);
+        var own = await Registration.AddAsync(connections, tables, node, time);
+        var registry = new PostgresRegistry(connections, own);
+        var nodes = await registry.ReadNodesAsync(default);
+        Functions = new FunctionConnections(connections);
+        var resolver = new LogResolver(connections.Commits, time, _logger);
         return new SharedCluster
         {
             Database = new ClusterDatabase
             {
-                Registry = new PostgresRegistry(connections, self),
-                Log = new PostgresLog(connections, new LogWriter(connections, resolver), () => id),
+                Registry = registry,
+                Log = new PostgresLog(connections, resolver, own.Self.Id, tables.Format),
                 Lease = new NodeLease(static () => SuspendAwareClock.Now),
+                Restore = tables.Restore,
             },
-            Self = self,
-            Nodes = [.. nodes, self],
-            Name = name,
-            Authority = authority,
+            Self = own.Self,
+            Nodes = [.. nodes.Select(other => other.Node), own.Self],
+            Identity = own.Identity.WithRegistry(
+                new RegisteredPeers(connections, tables.Format, nodes)
+            ),
         };
     }
 
-    private async Task<(NodeId Id, ImmutableArray<ClusterNode> Nodes)> AddNodeAsync(
-        NpgsqlConnection connection,
-        NodeAddress address,
-        CancellationToken ct
-    )
+    private void Report(PostgresConnections connections, ClusterTables tables)
     {
-        await using var add = PostgresLog.Command(
-            connection,
-            RegistryStatements.Add,
-            address.Host,
-            address.Port,
-            (int)options.Roles,
-            options.Weight,
-            options.Tags.ToArray(),
-            options.Url
-        );
-        var id = new NodeId((uint)(int)(await add.ExecuteScalarAsync(ct))!);
-        await using var read = PostgresLog.Command(connection, RegistryStatements.ReadNodes);
-        await using var reader = await read.ExecuteReaderAsync(ct);
-        var nodes = await PostgresRegistry.ReadNodesAsync(reader, ct);
-        return (id, [.. nodes.Select(node => node.Node)]);
+        var (database, schema) = (connections.Server.Database, connections.Schema);
+        if (tables.IsNew)
+        {
+            PostgresLogMessages.Created(_logger, tables.Name, schema, database);
+        }
+        else if (tables.IsRestored)
+        {
+            PostgresLogMessages.Restored(_logger, schema, database);
+        }
+        else
+        {
+            PostgresLogMessages.Joining(_logger, tables.Name, schema, database);
+        }
+
+        if (connections.Server.IsPooled && connections.Sources.Settings.MaxAutoPrepare > 0)
+        {
+            PostgresLogMessages.PreparingThroughPooler(_logger);
+        }
     }
 
-    /// <summary>
-    /// Logs a warning if passwords, data and the cluster's private key are sent unencrypted.
-    /// </summary>
     private void WarnIfPlain(NpgsqlConnectionStringBuilder settings)
     {
         var isPlain = settings.SslMode is SslMode.Disable or SslMode.Allow or SslMode.Prefer;

@@ -35,8 +35,61 @@ internal static partial class PostgresLogMessages
     [LoggerMessage(
         4503,
         LogLevel.Warning,
-        "The connection to PostgreSQL at {Host} may be unencrypted, and the cluster's private key is "
-            + "read through it. Add 'SSL Mode=VerifyFull' to the connection string."
+        "The connection to PostgreSQL at {Host} may be unencrypted, and all data of the cluster is "
+            + "sent through it. Add 'SSL Mode=VerifyFull' to the connection string."
     )]
     public static partial void Unencrypted(ILogger logger, string host);
+
+    [LoggerMessage(
+        4504,
+        LogLevel.Information,
+        "Created the new, empty cluster '{Cluster}' in the schema '{Schema}' of the database '{Database}'."
+    )]
+    public static partial void Created(
+        ILogger logger,
+        string cluster,
+        string schema,
+        string database
+    );
+
+    [LoggerMessage(
+        4505,
+        LogLevel.Information,
+        "Joining the cluster '{Cluster}' in the schema '{Schema}' of the database '{Database}'."
+    )]
+    public static partial void Joining(
+        ILogger logger,
+        string cluster,
+        string schema,
+        string database
+    );
+
+    [LoggerMessage(
+        4506,
+        LogLevel.Warning,
+        "The schema '{Schema}' of the database '{Database}' is a restored copy. Earlier revisions are "
+            + "rejected, and triggers are paused, because their events may have run already. Check the "
+            + "data, then run 'waverless triggers resume'."
+    )]
+    public static partial void Restored(ILogger logger, string schema, string database);
+
+    [LoggerMessage(
+        4507,
+        LogLevel.Warning,
+        "The connection string has 'Max Auto Prepare', and leads to a pooler. In transaction mode, a "
+            + "pooler that does not track prepared statements runs the wrong ones. Remove the setting, "
+            + "unless the pooler is in session mode or has 'max_prepared_statements'."
+    )]
+    public static partial void PreparingThroughPooler(ILogger logger);
+
+    [LoggerMessage(
+        4508,
+        LogLevel.Information,
+        "The node does not use the host's NpgsqlDataSource, because {Reason}. Functions do not have "
+            + "its type mappings. To use it, call UsePostgres() without a connection string."
+    )]
+    public static partial void DataSourceNotUsed(ILogger logger, string reason);
+
+    [LoggerMessage(4509, LogLevel.Warning, "'{Key}' is not a setting and has no effect. {Hint}")]
+    public static partial void UnknownSetting(ILogger logger, string key, string hint);
 }

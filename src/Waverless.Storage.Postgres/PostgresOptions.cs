@@ -1,3 +1,4 @@
+using Npgsql;
 using Waverless.Cluster;
 
 namespace Waverless.Storage.Postgres;
@@ -9,10 +10,22 @@ namespace Waverless.Storage.Postgres;
 public sealed class PostgresOptions
 {
     /// <summary>
-    /// Npgsql connection string. If it lists several hosts, the node uses the host that accepts
-    /// writes. All nodes with the same database and <c>Search Path</c> form a cluster.
+    /// Npgsql connection string or <c>postgres://</c> URL. If it lists several hosts, the node uses
+    /// the host that accepts writes.
     /// </summary>
+    /// <remarks>
+    /// If the host's services contain an <see cref="NpgsqlDataSource"/> with the same settings, the
+    /// node uses that data source.
+    /// </remarks>
+    /// <value>Default: empty, which means the <see cref="NpgsqlDataSource"/> of the host's services.</value>
     public string ConnectionString { get; set; } = "";
+
+    /// <summary>
+    /// Schema of the cluster's tables. All nodes with the same database and schema form a cluster. The
+    /// node creates the schema if it is missing. The name is case-sensitive.
+    /// </summary>
+    /// <value>Default: null, which means the first schema of the search path.</value>
+    public string? Schema { get; set; }
 
     /// <summary>
     /// Address on which the node listens for other nodes, as <c>host:port</c> or <c>host</c>.
@@ -39,4 +52,35 @@ public sealed class PostgresOptions
 
     /// <summary>Tags that manifests can refer to with <c>affinity</c>.</summary>
     public IList<string> Tags { get; } = [];
+
+    internal Func<IServiceProvider, NpgsqlDataSource>? FindDataSource { get; private set; }
+
+    internal Action<NpgsqlDataSourceBuilder>? DataSourceCallback { get; private set; }
+
+    /// <summary>Keys of the configuration that are not settings, each with a hint.</summary>
+    internal List<(string Key, string Hint)> UnknownKeys { get; } = [];
+
+    /// <summary>
+    /// Uses a data source of the application instead of a connection string, for example a keyed
+    /// service. The node does not dispose the data source.
+    /// </summary>
+    /// <param name="find">Returns the data source. Called once, when the node starts.</param>
+    public void UseDataSource(Func<IServiceProvider, NpgsqlDataSource> find)
+    {
+        ArgumentNullException.ThrowIfNull(find);
+        FindDataSource = find;
+    }
+
+    /// <summary>
+    /// Configures the data sources that the node creates from <see cref="ConnectionString"/>, for
+    /// example to map enums or to provide passwords.
+    /// </summary>
+    /// <param name="configure">
+    /// Called twice: for the node's own statements, and for the SQL of functions.
+    /// </param>
+    public void ConfigureDataSource(Action<NpgsqlDataSourceBuilder> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        DataSourceCallback += configure;
+    }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Npgsql;
+using Waverless.Apps.Reading;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
@@ -16,12 +17,23 @@ public static class WaverlessPostgresExtensions
 {
     private const string Section = WaverlessOptions.Section + ":Postgres";
 
+    private static readonly string[] Keys =
+    [
+        nameof(PostgresOptions.ConnectionString),
+        nameof(PostgresOptions.Schema),
+        nameof(PostgresOptions.Address),
+        nameof(PostgresOptions.Url),
+        nameof(PostgresOptions.Roles),
+        nameof(PostgresOptions.Weight),
+        nameof(PostgresOptions.Tags),
+    ];
+
     /// <summary>
     /// Stores all data in PostgreSQL. Hosts that use the same database form a cluster, which loses
     /// no data if a host stops or fails.
     /// </summary>
     /// <param name="builder">The node's builder.</param>
-    /// <param name="connectionString">Npgsql connection string.</param>
+    /// <param name="connectionString">Npgsql connection string or <c>postgres://</c> URL.</param>
     /// <param name="configure">Configures further settings of the node.</param>
     public static IWaverlessBuilder UsePostgres(
         this IWaverlessBuilder builder,
@@ -39,8 +51,31 @@ public static class WaverlessPostgresExtensions
     }
 
     /// <summary>
+    /// Stores all data in PostgreSQL, through a data source of the application. Functions then have its
+    /// type mappings and credentials.
+    /// </summary>
+    /// <param name="builder">The node's builder.</param>
+    /// <param name="dataSource">The data source. The node does not dispose it.</param>
+    /// <param name="configure">Configures further settings of the node.</param>
+    public static IWaverlessBuilder UsePostgres(
+        this IWaverlessBuilder builder,
+        NpgsqlDataSource dataSource,
+        Action<PostgresOptions>? configure = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(dataSource);
+        return builder.UsePostgres(options =>
+        {
+            options.UseDataSource(_ => dataSource);
+            configure?.Invoke(options);
+        });
+    }
+
+    /// <summary>
     /// Stores all data in PostgreSQL, with the connection string from the setting
-    /// <c>Waverless:Postgres:ConnectionString</c>.
+    /// <c>Waverless:Postgres:ConnectionString</c>. Without that setting, uses the
+    /// <see cref="NpgsqlDataSource"/> of the host's services.
     /// </summary>
     /// <param name="builder">The node's builder.</param>
     /// <param name="configure">Configures the settings of the node.</param>
@@ -55,7 +90,7 @@ public static class WaverlessPostgresExtensions
             .AddOptions<PostgresOptions>()
             .Configure<IServiceProvider>(
                 (options, provider) =>
-                    provider.GetService<IConfiguration>()?.GetSection(Section).Bind(options)
+                    Bind(provider.GetService<IConfiguration>()?.GetSection(Section), options)
             );
         if (configure is not null)
         {
@@ -64,7 +99,8 @@ public static class WaverlessPostgresExtensions
 
         services.TryAddSingleton<ISharedDatabase>(provider => new PostgresCluster(
             provider.GetRequiredService<IOptions<PostgresOptions>>().Value,
-            provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.ClusterName,
+            provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.ConfiguredClusterName,
+            provider,
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<NodeLoggers>()
         ));
@@ -84,5 +120,21 @@ public static class WaverlessPostgresExtensions
                 options.DataFolder = null;
             }
         });
+    }
+
+    private static void Bind(IConfigurationSection? section, PostgresOptions options)
+    {
+        section?.Bind(options);
+        options.UnknownKeys.AddRange(
+            from child in section?.GetChildren() ?? []
+            where !Keys.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
+            let meant = Suggestion.For(child.Key, Keys)
+            select (
+                child.Path,
+                meant is null
+                    ? $"The settings are {string.Join(", ", Keys)}."
+                    : $"Did you mean '{meant}'?"
+            )
+        );
     }
 }

@@ -82,6 +82,7 @@ internal static class LogId
     public const int LeaveFailed = 3509;
     public const int DatabaseServerChanged = 3510;
     public const int CommitsLost = 3511;
+    public const int Evicted = 3519;
     public const int UploadNotLoaded = 4002;
     public const int PackageFileFailed = 4003;
     public const int JoinsNotAccepted = 4008;
@@ -97,6 +98,9 @@ internal static class LogId
     public const int DatabaseHistoryLost = 4501;
     public const int WaitingForDatabase = 4502;
     public const int DatabaseUnencrypted = 4503;
+    public const int DatabaseRestored = 4506;
+    public const int PreparingThroughPooler = 4507;
+    public const int PostgresSettingUnknown = 4509;
     public const int ManagementRefused = 5000;
     public const int UploadRejected = 5002;
     public const int PackageNotStored = 5003;

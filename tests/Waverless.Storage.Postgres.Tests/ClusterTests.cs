@@ -42,10 +42,7 @@ public sealed class ClusterTests
                 await store.SetAsync("large", Large, Ct);
             }
 
-            while (await SqlDatabase.CountAsync(database, "wv_record") == 0)
-            {
-                await Task.Delay(20, Ct);
-            }
+            await SqlDatabase.WaitForCheckpointAsync(database, "shop");
         }
 
         await using var second = await PostgresHost.StartAsync(database);
@@ -76,10 +73,7 @@ public sealed class ClusterTests
                 await second.Store("shop").SetAsync("large", large, Ct);
             }
 
-            while (await SqlDatabase.CountAsync(database, "wv_record") == 0)
-            {
-                await Task.Delay(20, Ct);
-            }
+            await SqlDatabase.WaitForCheckpointAsync(database, "shop");
         }
 
         await using var third = await PostgresHost.StartAsync(database);

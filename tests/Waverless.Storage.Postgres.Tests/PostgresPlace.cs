@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Contracts.Storage;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
 using Waverless.Storage.Postgres.Log;
 
@@ -16,12 +16,16 @@ namespace Waverless.Storage.Postgres;
 /// </summary>
 internal sealed class PostgresPlace : StoragePlace
 {
-    private readonly PostgresConnections _connections = new(SharedServer.NewSchema());
-    private bool _hasTables;
+    private readonly string _database = SharedServer.NewSchema();
+    private PostgresConnections? _connections;
 
-    public PostgresConnections Connections => _connections;
+    public string Database => _database;
 
-    public LogResolver Resolver => new(_connections, TimeProvider.System, NullLogger.Instance);
+    /// <summary>Available after <see cref="OpenLogAsync"/>.</summary>
+    public PostgresConnections Connections => _connections!;
+
+    public LogResolver Resolver =>
+        new(Connections.Commits, TimeProvider.System, NullLogger.Instance);
 
     public override async ValueTask<IStorageEngine> OpenAsync(
         ICommitListener listener,
@@ -49,28 +53,31 @@ internal sealed class PostgresPlace : StoragePlace
     }
 
     /// <summary>Returns the log as node 1 uses it, which owns all shards.</summary>
-    public async Task<PostgresLog> OpenLogAsync()
+    public async Task<PostgresLog> OpenLogAsync(int format = Schema.Format)
     {
-        if (!_hasTables)
+        if (_connections is null)
         {
-            await RunAsync(Schema.Create);
-            await RunAsync("UPDATE wv_shard SET node = 1, epoch = 1");
-            _hasTables = true;
+            var sources = DataSources.Create(ConnectionString.Parse(_database));
+            _connections = await ClusterTables.ConnectAsync(sources, null, CancellationToken.None);
+            await _connections.ExecuteAsync(
+                CancellationToken.None,
+                [
+                    .. Schema
+                        .Create.Append("UPDATE wv_shard SET node = 1, epoch = 1")
+                        .Select(Statement.Of),
+                ]
+            );
         }
 
-        var writer = new LogWriter(_connections, Resolver);
-        return new PostgresLog(_connections, writer, static () => new NodeId(1));
+        return new PostgresLog(_connections, Resolver, new NodeId(1), format);
     }
 
-    public override ValueTask DisposeAsync() => _connections.DisposeAsync();
-
-    private Task<int> RunAsync(string sql) =>
-        _connections.RunAsync(
-            async (connection, ct) =>
-            {
-                await using var command = new NpgsqlCommand(sql, connection);
-                return await command.ExecuteNonQueryAsync(ct);
-            },
-            CancellationToken.None
-        );
+    public override async ValueTask DisposeAsync()
+    {
+        if (_connections is not null)
+        {
+            await _connections.DisposeAsync();
+            await _connections.Sources.DisposeAsync();
+        }
+    }
 }

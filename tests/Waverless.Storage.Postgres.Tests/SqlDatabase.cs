@@ -26,6 +26,38 @@ internal static class SqlDatabase
     public static async Task<long> CountAsync(string connectionString, string table) =>
         (long)(await RunAsync(connectionString, $"SELECT count(*) FROM {table}"))!;
 
+    /// <summary>Waits until a query returns true.</summary>
+    public static Task WaitAsync(string connectionString, string sql) =>
+        UntilAsync(async () => await RunAsync(connectionString, sql) is true);
+
+    /// <summary>Waits until an app has a checkpoint, and the entries that it replaces are deleted.</summary>
+    public static Task WaitForCheckpointAsync(string connectionString, string app) =>
+        WaitAsync(
+            connectionString,
+            $"""
+            SELECT flushed > 0 AND NOT EXISTS (
+                SELECT FROM wv_log l WHERE l.partition = p.id AND l.revision <= p.flushed
+            )
+            FROM wv_partition p WHERE app = '{app}'
+            """
+        );
+
+    /// <summary>Waits until a condition holds. The limit only ends a test that would hang.</summary>
+    public static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(
+            TestContext.Current.CancellationToken
+        );
+        timeout.CancelAfter(TimeSpan.FromMinutes(2));
+        while (!await condition())
+        {
+            await Task.Delay(20, timeout.Token);
+        }
+    }
+
+    public static Task UntilAsync(Func<bool> condition) =>
+        UntilAsync(() => Task.FromResult(condition()));
+
     public static Payload Json<T>(T value) =>
         Payload.From(
             JsonSerializer.SerializeToUtf8Bytes(value, JsonSerializerOptions.Web),

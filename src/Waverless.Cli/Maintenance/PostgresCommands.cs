@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Terminals;
-using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Storage.Postgres.Transfer;
 
@@ -10,7 +9,7 @@ namespace Waverless.Cli.Maintenance;
 
 /// <summary>
 /// <c>waverless attach</c> and <c>waverless detach</c>: copy the data of a stopped node to PostgreSQL,
-/// and back.
+/// and back. <c>waverless mark-restored</c>: starts a new history in a restored database.
 /// </summary>
 internal static class PostgresCommands
 {
@@ -73,8 +72,44 @@ internal static class PostgresCommands
         );
     }
 
+    public static Command CreateMarkRestored()
+    {
+        var database = Database();
+        return new ToolCommand(
+            "mark-restored",
+            "Marks a PostgreSQL database as restored: old revisions are rejected, and triggers pause",
+            "waverless mark-restored \"Host=db;Username=app;Database=app\""
+        )
+        {
+            database,
+        }.WithAction(
+            async (run, ct) =>
+            {
+                try
+                {
+                    await WaverlessPostgres.MarkRestoredAsync(run.Get(database), ct);
+                }
+                catch (StorageException e)
+                {
+                    throw new ToolException(ExitCode.Failed, "not_marked", e.Message);
+                }
+
+                if (run.Output.IsJson)
+                {
+                    run.Output.Json(json => json.WriteBoolean("restored", true));
+                    return;
+                }
+
+                run.Output.Line(new("marked", Tone.Good), " as restored");
+                run.Output.Note(
+                    "Start the hosts, check the data, and run 'waverless triggers resume'."
+                );
+            }
+        );
+    }
+
     private static Argument<string> Database() =>
-        new("database") { Description = "The Npgsql connection string" };
+        new("database") { Description = "The Npgsql connection string, or a postgres:// URL" };
 
     private static async Task CopyAsync(
         CommandOutput output,
@@ -86,7 +121,7 @@ internal static class PostgresCommands
         {
             report = await copy();
         }
-        catch (Exception e) when (e is StorageException or ClusterSetupException)
+        catch (StorageException e)
         {
             throw new ToolException(ExitCode.Failed, "not_copied", e.Message);
         }

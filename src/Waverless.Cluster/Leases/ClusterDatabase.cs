@@ -15,6 +15,9 @@ internal sealed class ClusterDatabase
 
     public required NodeLease Lease { get; init; }
 
+    /// <summary>Identifies the last restore of the database from a backup. 0 if there was none.</summary>
+    public long Restore { get; init; }
+
     /// <summary>
     /// Raised when the engine can no longer use its copy of a partition. The handler must stop all
     /// access to the partition before it returns.

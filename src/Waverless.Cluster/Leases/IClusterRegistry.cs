@@ -20,6 +20,7 @@ internal interface IClusterRegistry
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="Kv.StorageException">The database cannot be reached.</exception>
+    /// <exception cref="NodeEvictedException">The node can never register again.</exception>
     Task<RegistryView> RenewAsync(bool isReady, ReadOnlyMemory<byte> details, CancellationToken ct);
 
     /// <summary>
@@ -53,11 +54,16 @@ internal interface IClusterRegistry
     Task LeaveAsync(CancellationToken ct);
 }
 
+/// <summary>Thrown when a node has lost its place in the cluster and must be restarted.</summary>
+internal sealed class NodeEvictedException(DataAlert reason) : Exception(reason.Text)
+{
+    public DataAlert Reason => reason;
+}
+
 /// <summary>The contents of the registry.</summary>
 /// <param name="Version">Increases with each change of an owner.</param>
 /// <param name="Server">
-/// Id that changes when another database server has replaced the primary server. Empty if the
-/// database does not provide this id.
+/// Id that changes when the primary server has restarted, or another server has replaced it.
 /// </param>
 /// <param name="Nodes">The registered nodes, including this one.</param>
 /// <param name="Shards">

@@ -77,8 +77,11 @@ internal static partial class LeaseLog
     )]
     public static partial void LeaveFailed(ILogger logger, string reason);
 
-    [LoggerMessage(3510, LogLevel.Warning, "The primary database server has changed.")]
+    [LoggerMessage(3510, LogLevel.Warning, "The primary database server has restarted or changed.")]
     public static partial void ServerChanged(ILogger logger);
+
+    [LoggerMessage(3519, LogLevel.Critical, "{Reason}")]
+    public static partial void Evicted(ILogger logger, string reason);
 
     [LoggerMessage(
         3511,

@@ -33,6 +33,9 @@ internal sealed record LeaseParts
     /// <summary>Called when a partition has arrived from another node.</summary>
     public required Action<PartitionId> Arrived { get; init; }
 
+    /// <summary>Stops serving data and running events, for the given reason.</summary>
+    public required Action<DataAlert> StopServing { get; init; }
+
     /// <summary>Restarts all loops that watch the cluster's metadata.</summary>
     public required MetadataRestartSignal RestartSignal { get; init; }
 

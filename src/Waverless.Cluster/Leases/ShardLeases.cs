@@ -41,6 +41,7 @@ internal sealed class ShardLeases
     );
     private TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RegistryView? _view;
+    private DataAlert? _eviction;
     private string? _server;
     private long _generation;
     private TimeSpan? _renewed;
@@ -71,6 +72,23 @@ internal sealed class ShardLeases
                     + "until the database is reachable again."
             );
 
+    /// <summary>The reason why the node has lost its place in the cluster. Null if it has not.</summary>
+    public DataAlert? Eviction => Volatile.Read(ref _eviction);
+
+    /// <summary>
+    /// Stops serving data and renewing the lease until the host is restarted. Other nodes then take
+    /// over the shards.
+    /// </summary>
+    public void Evict(DataAlert reason)
+    {
+        if (Interlocked.CompareExchange(ref _eviction, reason, null) is null)
+        {
+            LeaseLog.Evicted(_parts.Logger, reason.Text);
+            _parts.StopServing(reason);
+            _started.TrySetResult();
+        }
+    }
+
     /// <summary>Registers the node, and waits until it can serve the shards that it owns.</summary>
     public async Task StartAsync()
     {
@@ -93,7 +111,11 @@ internal sealed class ShardLeases
         _isLeaving = _release.IsLeaving = true;
         try
         {
-            if (_view is { } view && Candidates(view).ToList() is { Count: > 0 } others)
+            if (
+                Eviction is null
+                && _view is { } view
+                && Candidates(view).ToList() is { Count: > 0 } others
+            )
             {
                 await _release.ReleaseAsync(view, new ShardPlan(others), int.MaxValue);
             }
@@ -138,7 +160,7 @@ internal sealed class ShardLeases
 
     private async Task RunAsync()
     {
-        while (!_parts.Stopping.IsCancellationRequested && !_isLeaving)
+        while (!_parts.Stopping.IsCancellationRequested && !_isLeaving && Eviction is null)
         {
             // If the registry changes during an iteration, the next iteration starts immediately.
             var wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -155,6 +177,10 @@ internal sealed class ShardLeases
             catch (OperationCanceledException) when (_parts.Stopping.IsCancellationRequested)
             {
                 return;
+            }
+            catch (NodeEvictedException evicted)
+            {
+                Evict(evicted.Reason);
             }
             catch (Exception failure)
             {

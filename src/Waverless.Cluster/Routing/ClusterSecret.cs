@@ -9,11 +9,16 @@ namespace Waverless.Cluster.Routing;
 /// The secret that all nodes of a cluster share. A node uses the secret to verify tokens that
 /// another node has issued. The first node that needs the secret creates it in the metadata.
 /// </summary>
-internal sealed class ClusterSecret(TimeProvider time)
+/// <param name="time">The clock of the node.</param>
+/// <param name="restore">
+/// Identifies the last restore of the cluster's database, which invalidates earlier tokens. 0 if
+/// there was none.
+/// </param>
+internal sealed class ClusterSecret(TimeProvider time, long restore = 0)
 {
-    private static readonly KvKey Key = "secret/tokens";
     private const int Bytes = 32;
 
+    private readonly KvKey _key = restore == 0 ? "secret/tokens" : $"secret/tokens/{restore:x}";
     private ReadOnlyMemory<byte>? _cached;
 
     /// <summary>
@@ -39,8 +44,8 @@ internal sealed class ClusterSecret(TimeProvider time)
 
             // If several nodes create a secret at once, the first commit wins.
             var commit = new Commit();
-            commit.RequireAbsent(Key.Span);
-            commit.Put(Key.Span, RandomNumberGenerator.GetBytes(Bytes));
+            commit.RequireAbsent(_key.Span);
+            commit.Put(_key.Span, RandomNumberGenerator.GetBytes(Bytes));
             commit.Stamp(default, time.GetUtcNow().ToUnixTimeMilliseconds(), catalogVersion: 0);
             await engine.CommitAsync(CatalogKeys.Partition, commit, ct);
             return _cached = await ReadAsync(engine, ct);
@@ -51,13 +56,13 @@ internal sealed class ClusterSecret(TimeProvider time)
         }
     }
 
-    private static async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(
+    private async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(
         IStorageEngine engine,
         CancellationToken ct
     )
     {
         var into = new ArrayBufferWriter<byte>(Bytes);
-        var read = await engine.GetAsync(CatalogKeys.Partition, Key, default, into, ct);
+        var read = await engine.GetAsync(CatalogKeys.Partition, _key, default, into, ct);
         return read.Found ? into.WrittenMemory : default(ReadOnlyMemory<byte>?);
     }
 }

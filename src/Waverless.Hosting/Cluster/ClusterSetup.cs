@@ -113,8 +113,7 @@ internal sealed class ClusterSetup(
             );
         }
 
-        using var authority = ClusterAuthority.FromPem(cluster.Authority, time);
-        _identity = authority.Issue(cluster.Name, cluster.Self.Id);
+        _identity = cluster.Identity;
         return Create(cluster.Self, cluster.Nodes, _identity) with { Database = cluster.Database };
     }
 

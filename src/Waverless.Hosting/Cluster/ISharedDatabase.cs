@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
+using Waverless.Transport.Identity;
 
 namespace Waverless.Hosting.Cluster;
 
@@ -26,8 +27,6 @@ internal sealed record SharedCluster
     /// <summary>The registered nodes, including the host's own.</summary>
     public required ImmutableArray<ClusterNode> Nodes { get; init; }
 
-    public required string Name { get; init; }
-
-    /// <summary>Certificate and private key of the cluster's authority, as PEM.</summary>
-    public required string Authority { get; init; }
+    /// <summary>The node's certificate, and the registry of the nodes that it accepts.</summary>
+    public required NodeIdentity Identity { get; init; }
 }

@@ -1,14 +1,19 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Waverless.Cluster;
+using Waverless.Nodes;
 
 namespace Waverless.Hosting.Health;
 
-/// <summary>
-/// Liveness check. Always healthy, because a response shows that the process is running.
-/// </summary>
-internal sealed class NodeLiveCheck : IHealthCheck
+/// <summary>Liveness check. Unhealthy only if the node cannot recover without a restart.</summary>
+internal sealed class NodeLiveCheck(Node node) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
         CancellationToken cancellationToken = default
-    ) => Task.FromResult(HealthCheckResult.Healthy());
+    ) =>
+        Task.FromResult(
+            node.Cluster?.Leases?.Eviction is { } eviction
+                ? HealthCheckResult.Unhealthy(eviction.Text)
+                : HealthCheckResult.Healthy()
+        );
 }

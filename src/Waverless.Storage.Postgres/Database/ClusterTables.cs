@@ -1,94 +1,285 @@
 using Npgsql;
 using Waverless.Hosting.Cluster;
-using Waverless.Storage.Postgres.Log;
-using Waverless.Storage.Postgres.Registry;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Transport.Identity;
 
 namespace Waverless.Storage.Postgres.Database;
 
-/// <summary>Creates the database tables and the certificate authority of a cluster.</summary>
-internal static class ClusterTables
+/// <summary>The tables of a cluster, as a starting host or a tool has found them.</summary>
+internal sealed record ClusterTables
 {
-    /// <summary>
-    /// Creates the tables if they do not exist. Returns the name and the certificate authority of
-    /// the cluster.
-    /// </summary>
-    /// <exception cref="ClusterSetupException">A newer version has created the tables.</exception>
-    /// <exception cref="Kv.StorageException">The database cannot be used.</exception>
-    public static Task<(string Name, string Authority)> OpenAsync(
-        PostgresConnections connections,
-        string clusterName,
-        TimeProvider time
-    ) =>
-        connections.RunAsync(
-            (connection, ct) => OpenAsync(connection, clusterName, time, ct),
-            CancellationToken.None
-        );
+    private const string DefaultName = "waverless";
 
-    private static async Task<(string Name, string Authority)> OpenAsync(
-        NpgsqlConnection connection,
-        string clusterName,
-        TimeProvider time,
+    /// <summary>Time for which hosts of format 1 can return after the last one was seen.</summary>
+    private static readonly TimeSpan RollbackTimeout = TimeSpan.FromDays(1);
+
+    public required int Format { get; init; }
+
+    public required string Name { get; init; }
+
+    /// <summary>Certificate and key of the authority that hosts of format 1 trust. Otherwise empty.</summary>
+    public required string Authority { get; init; }
+
+    /// <summary>Object id of <c>wv_cluster</c>. It changes when a dump is restored over the tables.</summary>
+    public long Table { get; private init; }
+
+    /// <inheritdoc cref="Origin.Restore"/>
+    public long Restore { get; private init; }
+
+    /// <summary>Whether this call has created the cluster.</summary>
+    public bool IsNew { get; private init; }
+
+    /// <summary>Whether this call has found a restored copy and started a new history.</summary>
+    public bool IsRestored { get; private init; }
+
+    /// <summary>Finds the schema of the tables, and returns connections that use it.</summary>
+    /// <param name="sources">The pools.</param>
+    /// <param name="schema">The configured schema. Null to use the search path.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="ClusterSetupException">The schema cannot be determined.</exception>
+    /// <exception cref="Kv.StorageException">The database cannot be used.</exception>
+    public static async Task<PostgresConnections> ConnectAsync(
+        DataSources sources,
+        string? schema,
         CancellationToken ct
     )
     {
-        await using var transaction = await connection.BeginTransactionAsync(ct);
-        await PostgresLog.RunAsync(
-            connection,
-            "SELECT pg_advisory_xact_lock($1)",
-            ct,
-            Schema.CreationLock
+        await using var plain = new ConnectionQuota(sources.Node, 1, settings: null);
+        return await plain.RunAsync(
+            async (session, ct) =>
+            {
+                var server = await ServerFacts.ReadAsync(session, ct);
+
+                // A pooler may drop the search path of the connection string.
+                var path = sources.Settings.SearchPath is { Length: > 0 } given
+                    ? given
+                    : server.SearchPath;
+                var chosen = await SchemaChoice.ChooseAsync(session, schema, path, server.User, ct);
+                return new PostgresConnections(sources, server, chosen);
+            },
+            // Long enough for a database that starts on demand.
+            2 * PostgresConnections.ControlTimeout,
+            ct
         );
-        if (!await ExistsAsync(connection, ct))
+    }
+
+    /// <summary>Returns whether the tables exist.</summary>
+    public static async Task<bool> ExistAsync(
+        PostgresConnections connections,
+        CancellationToken ct
+    ) => (await connections.QueryAsync(row => row.GetBoolean(1), ct, Exists(connections)))[0];
+
+    /// <summary>Opens the tables. Creates them and their schema if they do not exist.</summary>
+    /// <param name="connections">Connections to the database.</param>
+    /// <param name="name">The configured name of the cluster. Null to accept any name.</param>
+    /// <param name="isRestored">Whether to treat the tables as restored even if they do not look so.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="ClusterSetupException">
+    /// The tables cannot be created, have a newer format, or belong to another cluster.
+    /// </exception>
+    /// <exception cref="Kv.StorageException">The database cannot be used.</exception>
+    public static async Task<ClusterTables> OpenAsync(
+        PostgresConnections connections,
+        string? name,
+        bool isRestored,
+        CancellationToken ct
+    )
+    {
+        var timeout = PostgresConnections.ControlTimeout;
+        var system = await connections.Control.RunAsync(Origin.ReadSystemAsync, timeout, ct);
+        return await connections.Control.RunAsync(
+            async (session, ct) =>
+            {
+                await using var transaction = await session.BeginAsync(ct);
+                await session.ExecuteAsync(
+                    ct,
+                    Statement.Of("SELECT pg_advisory_xact_lock($1)").With(Schema.CreationLock)
+                );
+                await CreateAsync(session, connections, ct);
+                var tables = await ReadOrAddAsync(session, name, ct);
+                tables = await tables.CheckOriginAsync(session, system, isRestored, ct);
+                tables = await tables.CheckNameAsync(session, connections, name, ct);
+                await transaction.CommitAsync(ct);
+                return tables;
+            },
+            timeout,
+            ct
+        );
+    }
+
+    private static NpgsqlBatchCommand Exists(PostgresConnections connections) =>
+        Statement.Of(Schema.Exists).With(connections.Schema);
+
+    // The CREATE statements would wait for all running commits, even if there is nothing to create.
+    private static async Task CreateAsync(
+        Session session,
+        PostgresConnections connections,
+        CancellationToken ct
+    )
+    {
+        var found = await session.QueryAsync(
+            row =>
+                (
+                    HasSchema: row.GetBoolean(0),
+                    HasTables: row.GetBoolean(1),
+                    IsUsable: row.GetBoolean(2)
+                ),
+            ct,
+            Exists(connections)
+        );
+        var (schema, user) = (
+            Statement.Quote(connections.Schema),
+            Statement.Quote(connections.Server.User)
+        );
+        ClusterSetupException Denied(string what, string fix, Exception? cause) =>
+            new(
+                $"The role {user} may not {what} the schema {schema} of the database "
+                    + $"'{connections.Server.Database}'. Run '{fix}', or set 'Waverless:Postgres:Schema' to a "
+                    + "schema that the role owns.",
+                cause
+            );
+        var grant = $"GRANT USAGE, CREATE ON SCHEMA {schema} TO {user}";
+        if (found[0] is { HasSchema: true, IsUsable: false })
         {
-            await PostgresLog.RunAsync(connection, Schema.Create, ct);
+            throw Denied("use", grant, null);
         }
 
-        if (await ReadClusterAsync(connection, ct) is not { } cluster)
+        if (found[0].HasTables)
         {
-            using var authority = ClusterAuthority.Create(clusterName, time);
-            cluster = (Schema.Format, clusterName, authority.ExportPem());
-            await PostgresLog.RunAsync(
-                connection,
-                RegistryStatements.AddCluster,
+            return;
+        }
+
+        try
+        {
+            var create = found[0].HasSchema
+                ? Schema.Create
+                : Schema.Create.Prepend($"CREATE SCHEMA {schema}");
+            await session.ExecuteAsync(ct, [.. create.Select(Statement.Of)]);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw found[0].HasSchema
+                ? Denied("create tables in", grant, e)
+                : Denied("create", $"CREATE SCHEMA {schema} AUTHORIZATION {user}", e);
+        }
+    }
+
+    private static async Task<ClusterTables> ReadOrAddAsync(
+        Session session,
+        string? name,
+        CancellationToken ct
+    )
+    {
+        var rows = await session.QueryAsync(
+            row => new ClusterTables
+            {
+                Format = row.GetInt32(0),
+                Name = row.GetString(1),
+                Authority = row.GetString(2),
+            },
+            ct,
+            Statement.Of(ClusterStatements.Read)
+        );
+        if (rows is [var tables])
+        {
+            return tables.Format <= Schema.Format
+                ? tables
+                : throw new ClusterSetupException(
+                    $"The database tables have format {tables.Format}; expected at most "
+                        + $"{Schema.Format}. A newer version of Waverless created them. Run that "
+                        + "version or a later one."
+                );
+        }
+
+        name ??= DefaultName;
+        await session.ExecuteAsync(
+            ct,
+            Statement.Of(ClusterStatements.Add).With(Schema.Format).With(name)
+        );
+        return new ClusterTables
+        {
+            Format = Schema.Format,
+            Name = name,
+            Authority = "",
+            IsNew = true,
+        };
+    }
+
+    private async Task<ClusterTables> CheckOriginAsync(
+        Session session,
+        long system,
+        bool isRestored,
+        CancellationToken ct
+    )
+    {
+        var (current, stored, isCopy) = await Origin.ReadAsync(session, system, ct);
+        var origin = current with
+        {
+            Since = stored?.Since ?? current.Since,
+            Restore = stored?.Restore ?? 0,
+        };
+        isRestored |= isCopy;
+        if (isRestored)
+        {
+            origin = origin with { Restore = Random.Shared.NextInt64(1, long.MaxValue) };
+            await session.ExecuteAsync(
                 ct,
-                cluster.Format,
-                cluster.Name,
-                cluster.Authority
+                [.. ClusterStatements.BeginHistory.Select(Statement.Of)]
             );
         }
 
-        if (cluster.Format > Schema.Format)
+        // Written at each start, so that it follows pg_upgrade and tools that rewrite tables.
+        await session.ExecuteAsync(ct, origin.ToStatement());
+        var tables = this with
+        {
+            Table = origin.Table,
+            Restore = origin.Restore,
+            IsRestored = isRestored,
+        };
+        var mayUpgrade =
+            Format < Schema.Format && current.Since - origin.Since > RollbackTimeout.TotalSeconds;
+        return
+            mayUpgrade
+            && await session.ExecuteAsync(ct, Statement.Of(ClusterStatements.Upgrade)) == 1
+            ? tables with
+            {
+                Format = Schema.Format,
+                Authority = "",
+            }
+            : tables;
+    }
+
+    private async Task<ClusterTables> CheckNameAsync(
+        Session session,
+        PostgresConnections connections,
+        string? name,
+        CancellationToken ct
+    )
+    {
+        if (name is not null && !ClusterName.IsValid(name))
         {
             throw new ClusterSetupException(
-                $"The database tables have format {cluster.Format}; expected at most "
-                    + $"{Schema.Format}. A newer version of Waverless created them. Run that "
-                    + "version or a later one."
+                $"'Waverless:ClusterName' is '{name}'; expected 1 to {ClusterName.CharsMax} lower-case "
+                    + "letters, digits, '-' or '.'."
             );
         }
 
-        await PostgresLog.RunAsync(connection, RegistryStatements.Clean, ct);
-        await transaction.CommitAsync(ct);
-        return (cluster.Name, cluster.Authority);
-    }
+        if (name is null || name == Name)
+        {
+            return this;
+        }
 
-    // Returns whether the tables exist, so that the caller can skip the CREATE statements. Those
-    // statements wait for all running commits, even if there is nothing to create.
-    private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken ct)
-    {
-        await using var find = PostgresLog.Command(connection, Schema.Exists);
-        return await find.ExecuteScalarAsync(ct) is true;
-    }
-
-    private static async Task<(int Format, string Name, string Authority)?> ReadClusterAsync(
-        NpgsqlConnection connection,
-        CancellationToken ct
-    )
-    {
-        await using var read = PostgresLog.Command(connection, RegistryStatements.ReadCluster);
-        await using var row = await read.ExecuteReaderAsync(ct);
-        return await row.ReadAsync(ct)
-            ? (row.GetInt32(0), row.GetString(1), row.GetString(2))
-            : null;
+        return
+            await session.ExecuteAsync(ct, Statement.Of(ClusterStatements.Rename).With(name)) == 1
+            ? this with
+            {
+                Name = name,
+            }
+            : throw new ClusterSetupException(
+                $"'Waverless:ClusterName' is '{name}', but the schema '{connections.Schema}' of the database "
+                    + $"'{connections.Server.Database}' belongs to the cluster '{Name}'. Give each "
+                    + "application its own schema with 'Waverless:Postgres:Schema'. To join this "
+                    + $"cluster, set 'Waverless:ClusterName' to '{Name}'."
+            );
     }
 }

@@ -6,7 +6,13 @@ internal static class Schema
     /// <summary>
     /// Version of the tables. Nodes that support only older versions do not start.
     /// </summary>
-    public const int Format = 1;
+    public const int Format = 2;
+
+    /// <summary>
+    /// The format that nodes keep for as long as nodes of the previous release may run. It has the same
+    /// tables. It stores the key of an authority, and each commit updates <c>wv_partition.revision</c>.
+    /// </summary>
+    public const int FirstFormat = 1;
 
     /// <summary>
     /// PostgreSQL notification channel on which nodes announce changes to the registry of nodes and
@@ -18,15 +24,23 @@ internal static class Schema
     public const long CreationLock = 0x77617665726c;
 
     /// <summary>
-    /// Returns whether the tables exist. All tables are created in one transaction, so the query
-    /// checks only one of them.
+    /// Returns whether a schema exists, whether it has the tables, and whether the role may use it. All
+    /// tables are created in one transaction, so the query checks only one of them.
     /// </summary>
     public const string Exists = """
-        SELECT to_regclass(quote_ident(current_schema()) || '.wv_record') IS NOT NULL
+        SELECT n.oid IS NOT NULL,
+            EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid AND relname = 'wv_record'),
+            coalesce(has_schema_privilege(n.oid, 'USAGE'), false)
+        FROM (SELECT) AS one LEFT JOIN pg_namespace n ON n.nspname = $1
         """;
 
-    /// <summary>SQL that creates the tables.</summary>
+    /// <summary>The statements that create the tables.</summary>
     /// <remarks>
+    /// <para>
+    /// No partition has the id 0. Under this id, <c>wv_record</c> holds the cluster's own records:
+    /// <c>origin</c>, <c>restored/PARTITION</c>, <c>node/NODE/certificate</c> and
+    /// <c>node/NODE/details</c>. Adding such a record needs no lock on a table and no right to alter it.
+    /// </para>
     /// <para>
     /// Log entries are short-lived, so they are not compressed.
     /// </para>
@@ -35,13 +49,13 @@ internal static class Schema
     /// page, and the index does not change.
     /// </para>
     /// <para>
-    /// The unique index on (id, epoch, checkpoint) exists for fencing. Checkpoint writes lock the
-    /// partition's row with FOR KEY SHARE. Because of the index, this lock blocks updates of the
-    /// epoch and the checkpoint number. A new epoch or checkpoint therefore waits for running
-    /// checkpoint writes.
+    /// The unique index on (id, epoch, checkpoint) exists for fencing. Commits and checkpoint writes
+    /// lock the partition's row with FOR KEY SHARE. Because of the index, this lock blocks updates of
+    /// the epoch and the checkpoint number. A new epoch or checkpoint therefore waits for running
+    /// writes.
     /// </para>
     /// </remarks>
-    public static readonly string Create = $"""
+    public static readonly string[] Create = $"""
         CREATE TABLE IF NOT EXISTS wv_cluster (
             one boolean PRIMARY KEY DEFAULT true CHECK (one),
             format integer NOT NULL,
@@ -98,6 +112,6 @@ internal static class Schema
         INSERT INTO wv_shard
             SELECT shard, 0, 0
             FROM generate_series(0, {Cluster.Leases.IClusterRegistry.ShardCount - 1}) shard
-            ON CONFLICT DO NOTHING;
-        """;
+            ON CONFLICT DO NOTHING
+        """.Split(';');
 }

@@ -1,60 +1,56 @@
 using Npgsql;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>
-/// Writes changed records to the checkpoint of a partition in several statements. A failure between
-/// two statements does no harm, because the log still contains all changes.
+/// Writes changed records to the checkpoint of a partition in several transactions. A failure between
+/// two of them does no harm, because the log still contains all changes.
 /// </summary>
 internal sealed class CheckpointWriter
 {
     private const int RecordsMax = 1_000;
     private const int BytesMax = 1024 * 1024;
 
+    public static readonly TimeSpan StatementTimeout = TimeSpan.FromMinutes(2);
+
     private readonly List<byte[]> _keys = [];
     private readonly List<byte[]> _values = [];
     private readonly List<byte[]> _deleted = [];
-    private readonly NpgsqlConnection _connection;
+    private readonly ConnectionQuota _connections;
     private readonly LogHead _head;
     private readonly long _checkpoint;
     private int _bytes;
 
-    private CheckpointWriter(NpgsqlConnection connection, LogHead head, long checkpoint)
+    private CheckpointWriter(ConnectionQuota connections, LogHead head, long checkpoint)
     {
-        (_connection, _head, _checkpoint) = (connection, head, checkpoint);
+        (_connections, _head, _checkpoint) = (connections, head, checkpoint);
     }
 
     /// <summary>
     /// Starts a checkpoint. Returns null if the epoch of the partition has changed.
     /// </summary>
     public static async Task<CheckpointWriter?> BeginAsync(
-        NpgsqlConnection connection,
-        LogHead head,
-        CancellationToken ct
+        ConnectionQuota connections,
+        LogHead head
     )
     {
-        await using var begin = PostgresLog.Command(
-            connection,
-            LogStatements.BeginCheckpoint,
-            head.Id,
-            head.Epoch
-        );
-        return await begin.ExecuteScalarAsync(ct) is long checkpoint
-            ? new CheckpointWriter(connection, head, checkpoint)
+        var begin = Statement.Of(LogStatements.BeginCheckpoint).With(head.Id).With(head.Epoch);
+        return await QueryAsync(connections, begin) is { } checkpoint
+            ? new CheckpointWriter(connections, head, checkpoint)
             : null;
     }
 
-    public async Task AddAsync(MovedRecord change, CancellationToken ct)
+    public async Task AddAsync(MovedRecord change)
     {
         if (!change.End.IsEmpty)
         {
-            await RunAsync(
-                LogStatements.DeleteRange,
-                ct,
-                change.Key.ToArray(),
-                change.End.ToArray()
+            await ExecuteAsync(
+                Fenced(LogStatements.DeleteRange)
+                    .With(change.Key.ToArray())
+                    .With(change.End.ToArray())
             );
             return;
         }
@@ -72,35 +68,62 @@ internal sealed class CheckpointWriter
         _bytes += change.Bytes;
         if (_keys.Count + _deleted.Count >= RecordsMax || _bytes >= BytesMax)
         {
-            await FlushAsync(ct);
+            await FlushAsync();
         }
     }
 
     /// <summary>
-    /// Completes the checkpoint. Returns false if the epoch of the partition has changed, or a later
-    /// checkpoint has started.
+    /// Completes the checkpoint, and deletes the log entries that it replaces. Returns false if the
+    /// epoch of the partition has changed, or a later checkpoint has started.
     /// </summary>
-    public async Task<bool> CompleteAsync(long revision, CancellationToken ct)
+    public async Task<bool> CompleteAsync(long revision)
     {
-        await FlushAsync(ct);
-        await using var command = PostgresLog.Command(
-            _connection,
-            LogStatements.Complete,
-            All([revision])
-        );
-        return await command.ExecuteScalarAsync(ct) is not null;
+        await FlushAsync();
+        if (await ExecuteAsync(Fenced(LogStatements.Complete).With(revision)) == 0)
+        {
+            return false;
+        }
+
+        long? last = 0;
+        while (last < revision)
+        {
+            var trim = Statement
+                .Of(LogStatements.Trim)
+                .With(_head.Id)
+                .With(last.Value)
+                .With(revision);
+            last = await QueryAsync(_connections, trim);
+        }
+
+        return true;
     }
 
-    private async Task FlushAsync(CancellationToken ct)
+    private static async Task<long?> QueryAsync(
+        ConnectionQuota connections,
+        NpgsqlBatchCommand statement
+    )
+    {
+        var rows = await connections.RunAsync(
+            (session, ct) =>
+                session.QueryAsync(static row => row.GetFieldValue<long?>(0), ct, statement),
+            StatementTimeout,
+            CancellationToken.None
+        );
+        return rows.FirstOrDefault();
+    }
+
+    private async Task FlushAsync()
     {
         if (_keys.Count > 0)
         {
-            await RunAsync(LogStatements.PutRecords, ct, _keys.ToArray(), _values.ToArray());
+            await ExecuteAsync(
+                Fenced(LogStatements.PutRecords).With(_keys.ToArray()).With(_values.ToArray())
+            );
         }
 
         if (_deleted.Count > 0)
         {
-            await RunAsync(LogStatements.DeleteRecords, ct, [_deleted.ToArray()]);
+            await ExecuteAsync(Fenced(LogStatements.DeleteRecords).With(_deleted.ToArray()));
         }
 
         _keys.Clear();
@@ -109,9 +132,13 @@ internal sealed class CheckpointWriter
         _bytes = 0;
     }
 
-    private Task<int> RunAsync(string sql, CancellationToken ct, params object[] parameters) =>
-        PostgresLog.RunAsync(_connection, sql, ct, All(parameters));
+    private Task<int> ExecuteAsync(NpgsqlBatchCommand statement) =>
+        _connections.RunAsync(
+            (session, ct) => session.ExecuteAsync(ct, statement),
+            StatementTimeout,
+            CancellationToken.None
+        );
 
-    private object[] All(object[] parameters) =>
-        [_head.Id, _head.Epoch, _checkpoint, .. parameters];
+    private NpgsqlBatchCommand Fenced(string sql) =>
+        Statement.Of(sql).With(_head.Id).With(_head.Epoch).With(_checkpoint);
 }

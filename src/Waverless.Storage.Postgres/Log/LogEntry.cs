@@ -1,7 +1,7 @@
 using System.Threading.Tasks.Sources;
 using Npgsql;
-using NpgsqlTypes;
 using Waverless.Kv.Logs;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Log;
 
@@ -13,6 +13,9 @@ internal sealed class LogEntry(
     ReadOnlyMemory<byte> records
 ) : IValueTaskSource<LogOutcome>
 {
+    /// <summary>Slowest network over which a large entry is still sent in time.</summary>
+    private const int BytesPerSecondMin = 256 * 1024;
+
     private ManualResetValueTaskSourceCore<LogOutcome> _source = new()
     {
         RunContinuationsAsynchronously = true,
@@ -25,6 +28,9 @@ internal sealed class LogEntry(
     public long Revision => (long)revision;
 
     public int Bytes => records.Length;
+
+    /// <summary>Format of the tables.</summary>
+    public int Format { get; init; } = Database.Schema.Format;
 
     /// <summary>
     /// Whether the entry is part of a function's transaction. Such an entry must not be appended
@@ -41,44 +47,27 @@ internal sealed class LogEntry(
     /// <summary>Completes when the outcome is known. May be awaited only once.</summary>
     public ValueTask<LogOutcome> Task => new(this, _source.Version);
 
+    /// <summary>Returns the time to add to a timeout for sending a number of bytes.</summary>
+    public static TimeSpan TimeToSend(int bytes) => TimeSpan.FromSeconds(bytes / BytesPerSecondMin);
+
     public void Complete(LogOutcome outcome) => _source.SetResult(outcome);
 
     /// <summary>
-    /// Appends the entry to the log. Returns the number of appended entries: 1, or 0 if the
+    /// Returns a statement that appends the entry to the log. The statement inserts no row if the
     /// partition's epoch or revision is not the expected one.
     /// </summary>
-    public async Task<int> AppendAsync(NpgsqlConnection connection)
-    {
-        await using var command = new NpgsqlCommand(LogStatements.Append, connection)
-        {
-            CommandTimeout = 0,
-        };
-        AddTo(command.Parameters);
-        return await command.ExecuteNonQueryAsync().ConfigureAwait(false);
-    }
-
-    /// <summary>Returns a batch command that appends the entry to the log.</summary>
-    public NpgsqlBatchCommand ToBatchCommand()
-    {
-        var command = new NpgsqlBatchCommand(LogStatements.Append);
-        AddTo(command.Parameters);
-        return command;
-    }
-
-    private void AddTo(NpgsqlParameterCollection parameters)
-    {
-        parameters.Add(new NpgsqlParameter<long> { TypedValue = head.Id });
-        parameters.Add(new NpgsqlParameter<long> { TypedValue = head.Epoch });
-        parameters.Add(new NpgsqlParameter<long> { TypedValue = Before });
-        parameters.Add(new NpgsqlParameter<long> { TypedValue = Revision });
-        parameters.Add(
-            new NpgsqlParameter<ReadOnlyMemory<byte>>
-            {
-                TypedValue = records,
-                NpgsqlDbType = NpgsqlDbType.Bytea,
-            }
-        );
-    }
+    public NpgsqlBatchCommand ToStatement() =>
+        Statement
+            .Of(
+                Format == Database.Schema.FirstFormat
+                    ? LogStatements.AppendAndUpdate
+                    : LogStatements.Append
+            )
+            .With(head.Id)
+            .With(head.Epoch)
+            .With(Before)
+            .With(Revision)
+            .With(records);
 
     LogOutcome IValueTaskSource<LogOutcome>.GetResult(short token) => _source.GetResult(token);
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Kv;
 using Waverless.Kv.Logs;
-using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Log;
 
@@ -8,11 +9,7 @@ namespace Waverless.Storage.Postgres.Log;
 /// Resolves an append that failed or timed out, for example during a database failover. Checks
 /// whether the log entry was stored, and appends the entry again if it is certainly missing.
 /// </summary>
-internal sealed class LogResolver(
-    PostgresConnections connections,
-    TimeProvider time,
-    ILogger logger
-)
+internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time, ILogger logger)
 {
     /// <summary>Time after which the outcome of an append is reported as unknown.</summary>
     public static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(15);
@@ -20,6 +17,7 @@ internal sealed class LogResolver(
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Returns the outcome of an append. Never fails.</summary>
     public async Task<LogOutcome> ResolveAsync(LogEntry entry)
     {
         var began = time.GetTimestamp();
@@ -27,18 +25,22 @@ internal sealed class LogResolver(
         {
             try
             {
-                var outcome = await TryAsync(entry)
-                    .WaitAsync(ResponseTimeout)
+                var outcome = await connections
+                    .RunAsync(
+                        (session, ct) => TryAsync(session, entry, ct),
+                        ResponseTimeout + LogEntry.TimeToSend(entry.Bytes),
+                        CancellationToken.None
+                    )
                     .ConfigureAwait(false);
                 if (outcome is { } clear)
                 {
                     return clear;
                 }
             }
-            catch (Exception e) when (PostgresConnections.IsFailure(e))
+            catch (Exception e)
             {
                 entry.MayBeStored = true;
-                if (time.GetElapsedTime(began) > ResolveTimeout)
+                if (e is not StorageException || time.GetElapsedTime(began) > ResolveTimeout)
                 {
                     PostgresLogMessages.Unresolved(logger, entry.Head.Partition, e.Message);
                     return LogOutcome.Unknown;
@@ -53,16 +55,18 @@ internal sealed class LogResolver(
     /// Makes one attempt to determine whether a log entry is stored. Appends a missing entry again,
     /// unless the entry belongs to a function's transaction. Returns null if another attempt is needed.
     /// </summary>
-    private async Task<LogOutcome?> TryAsync(LogEntry entry)
+    private async Task<LogOutcome?> TryAsync(Session session, LogEntry entry, CancellationToken ct)
     {
-        await using var connection = await connections.OpenAsync(default).ConfigureAwait(false);
-        await using var confirm = PostgresLog.Command(
-            connection,
-            LogStatements.Confirm,
-            entry.Head.Id,
-            entry.Head.Epoch
+        var rows = await session.QueryAsync(
+            static row => row.GetInt64(0),
+            ct,
+            Statement.Of(LogStatements.Lock).With(entry.Head.Id),
+            Statement.Of(LogStatements.Confirm).With(entry.Head.Id).With(entry.Head.Epoch)
         );
-        if (await confirm.ExecuteScalarAsync().ConfigureAwait(false) is not long stored)
+
+        // An attempt that has timed out must not log or append anything.
+        ct.ThrowIfCancellationRequested();
+        if (rows is not [var stored])
         {
             return entry.MayBeStored ? LogOutcome.Unknown : LogOutcome.NotOwner;
         }
@@ -83,8 +87,6 @@ internal sealed class LogResolver(
             return LogOutcome.TransactionFailed;
         }
 
-        return await entry.AppendAsync(connection).ConfigureAwait(false) == 1
-            ? LogOutcome.Written
-            : null;
+        return await session.ExecuteAsync(ct, entry.ToStatement()) == 1 ? LogOutcome.Written : null;
     }
 }

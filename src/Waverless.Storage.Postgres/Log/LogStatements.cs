@@ -5,11 +5,35 @@ namespace Waverless.Storage.Postgres.Log;
 /// <summary>SQL of the shared log.</summary>
 internal static class LogStatements
 {
+    /// <summary>The last revision of the partition <c>p</c>.</summary>
+    public const string Head = """
+        greatest(p.revision, (
+            SELECT max(l.revision) FROM wv_log l WHERE l.partition = p.id AND l.revision > p.revision
+        ))
+        """;
+
     /// <summary>
     /// Appends an entry if the partition still has the given epoch ($2) and revision ($3). Inserts
     /// one row on success, otherwise none.
     /// </summary>
+    /// <remarks>
+    /// The statement updates no row. The server keeps all versions of a row while another session
+    /// holds a snapshot, so each update would be slower than the one before.
+    /// </remarks>
     public const string Append = """
+        INSERT INTO wv_log (partition, revision, batch)
+        SELECT p.id, $4, $5 FROM wv_partition p
+        WHERE p.id = $1 AND p.epoch = $2 AND $3 = greatest(p.revision, (
+            SELECT max(l.revision) FROM wv_log l WHERE l.partition = $1 AND l.revision >= $3
+        ))
+        FOR KEY SHARE OF p
+        """;
+
+    /// <summary>
+    /// Like <see cref="Append"/>, for <see cref="Database.Schema.FirstFormat"/>, whose nodes read the
+    /// last revision from <c>wv_partition</c>.
+    /// </summary>
+    public const string AppendAndUpdate = """
         WITH mine AS (
             UPDATE wv_partition SET revision = $4
             WHERE id = $1 AND epoch = $2 AND revision = $3
@@ -18,18 +42,25 @@ internal static class LogStatements
         INSERT INTO wv_log (partition, revision, batch) SELECT id, $4, $5 FROM mine
         """;
 
-    /// <summary>Returns the revision of a partition if its epoch is unchanged.</summary>
+    /// <summary>
+    /// Waits for the running writes to a partition, so that the next statement sees their rows.
+    /// </summary>
+    public const string Lock = "SELECT id FROM wv_partition WHERE id = $1 FOR UPDATE";
+
+    /// <summary>
+    /// Returns the revision of a partition if its epoch is unchanged. Follows <see cref="Lock"/>.
+    /// </summary>
     /// <remarks>
     /// The statement is an UPDATE so that it succeeds only if the server can still commit durably.
     /// After a failover, a SELECT on the former primary could return a stale revision.
     /// </remarks>
-    public const string Confirm = """
-        UPDATE wv_partition SET revision = revision WHERE id = $1 AND epoch = $2 RETURNING revision
+    public const string Confirm = $"""
+        UPDATE wv_partition p SET revision = {Head} WHERE id = $1 AND epoch = $2 RETURNING revision
         """;
 
     /// <summary>Returns the partitions of the given shards.</summary>
-    public const string Find = """
-        SELECT id, app, number, epoch, incarnation, revision FROM wv_partition
+    public const string Find = $"""
+        SELECT id, app, number, epoch, incarnation, {Head} FROM wv_partition p
         WHERE shard = ANY($1) ORDER BY app, number
         """;
 
@@ -47,24 +78,25 @@ internal static class LogStatements
         """;
 
     /// <summary>Returns a partition, if the node ($3) owns its shard.</summary>
-    public const string FindOne = """
-        SELECT p.id, p.epoch, p.incarnation, p.revision
+    public const string FindOne = $"""
+        SELECT p.id, p.app, p.number, p.epoch, p.incarnation, {Head}
         FROM wv_partition p JOIN wv_shard s USING (shard)
         WHERE p.app = $1 AND p.number = $2 AND s.node = $3
         """;
 
     /// <summary>
-    /// Starts a new epoch of a partition, if the node ($2) owns the partition's shard. Waits for
-    /// running checkpoint statements of the previous owner. Later writes by that owner fail.
+    /// Starts a new epoch of a partition, if the node ($2) owns the partition's shard. Later writes by
+    /// the previous owner fail. Follows <see cref="Lock"/>. The last column tells whether the partition
+    /// is unchanged since it was restored.
     /// </summary>
-    public const string Claim = """
-        WITH mine AS (
-            SELECT p.id FROM wv_partition p JOIN wv_shard s USING (shard)
-            WHERE p.id = $1 AND s.node = $2
-            FOR UPDATE OF p
+    public const string Claim = $"""
+        UPDATE wv_partition p SET epoch = p.epoch + 1, revision = {Head}
+        FROM wv_shard s WHERE p.id = $1 AND s.shard = p.shard AND s.node = $2
+        RETURNING p.epoch, p.revision, p.flushed, EXISTS (
+            SELECT FROM wv_record r
+            WHERE r.partition = 0 AND r.key = convert_to('restored/' || p.id, 'UTF8')
+                AND r.value = int8send(p.revision)
         )
-        UPDATE wv_partition p SET epoch = p.epoch + 1 FROM mine WHERE p.id = mine.id
-        RETURNING p.epoch, p.revision, p.flushed
         """;
 
     /// <summary>
@@ -157,17 +189,33 @@ internal static class LogStatements
             """;
 
     /// <summary>
-    /// Completes a checkpoint and deletes the log entries that the checkpoint replaces. Returns one
-    /// row if the partition still has the given epoch and checkpoint number, otherwise none.
+    /// Completes a checkpoint. Changes one row if the partition still has the given epoch and
+    /// checkpoint number, otherwise none.
     /// </summary>
     public const string Complete = """
-        WITH mine AS (
-            UPDATE wv_partition SET flushed = $4
-            WHERE id = $1 AND epoch = $2 AND checkpoint = $3
-            RETURNING id
+        UPDATE wv_partition SET flushed = $4, revision = greatest(revision, $4)
+        WHERE id = $1 AND epoch = $2 AND checkpoint = $3
+        """;
+
+    /// <summary>
+    /// Deletes log entries after revision $2 and up to revision $3: at most 20,000, and about 64 MiB.
+    /// Returns the last deleted revision, or null if there were none.
+    /// </summary>
+    public const string Trim = """
+        WITH portion AS (
+            SELECT max(revision) AS last FROM (
+                SELECT revision, sum(bytes) OVER (ORDER BY revision) - bytes AS before
+                FROM (
+                    SELECT revision, octet_length(batch) AS bytes FROM wv_log
+                    WHERE partition = $1 AND revision > $2 AND revision <= $3
+                    ORDER BY revision LIMIT 20000
+                ) AS entries
+            ) AS sums
+            WHERE before < 67108864
         ), trimmed AS (
-            DELETE FROM wv_log l USING mine WHERE l.partition = mine.id AND l.revision <= $4
+            DELETE FROM wv_log
+            WHERE partition = $1 AND revision > $2 AND revision <= (SELECT last FROM portion)
         )
-        SELECT id FROM mine
+        SELECT last FROM portion
         """;
 }

@@ -1,6 +1,5 @@
-using Npgsql;
 using Waverless.Kv.Logs;
-using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Log;
 
@@ -8,22 +7,16 @@ namespace Waverless.Storage.Postgres.Log;
 /// Appends entries to the log. An entry is sent immediately if a connection is free. Otherwise it
 /// waits, and is sent together with the other waiting entries in one transaction. Thread-safe.
 /// </summary>
-internal sealed class LogWriter(PostgresConnections connections, LogResolver resolver)
+/// <remarks>Each entry gets an outcome: after any exception, the resolver determines it.</remarks>
+internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolver)
 {
-    /// <summary>Maximum number of simultaneous transactions.</summary>
-    private const int ConnectionsMax = 8;
-
     private const int EntriesMax = 64;
     private const int BytesMax = 8 * 1024 * 1024;
 
     /// <summary>
-    /// Time to wait for the database to confirm a write. After this time, a second connection
-    /// checks whether the write succeeded.
+    /// Time to wait for the database to confirm a write. After this time, the resolver checks whether
+    /// the write succeeded.
     /// </summary>
-    /// <remarks>
-    /// The first connection stays open. Closing it could cancel a commit that is waiting for a
-    /// standby server.
-    /// </remarks>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
@@ -35,7 +28,7 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
     {
         lock (_gate)
         {
-            if (_running == ConnectionsMax)
+            if (_running == connections.Size)
             {
                 _waiting.Enqueue(entry);
                 return entry.Task;
@@ -55,96 +48,54 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
 
     private async ValueTask<LogOutcome> WriteFirstAsync(LogEntry entry)
     {
-        try
+        var stored = await WriteAsync([entry]).ConfigureAwait(false);
+        if (Take() is { } next)
         {
-            return await WriteAsync(entry).ConfigureAwait(false);
+            _ = WriteWaitingAsync(next);
         }
-        finally
-        {
-            Continue();
-        }
+
+        return stored[0]
+            ? LogOutcome.Written
+            : await resolver.ResolveAsync(entry).ConfigureAwait(false);
     }
 
-    private async ValueTask<LogOutcome> WriteAsync(LogEntry entry)
+    /// <summary>Writes entries until none are waiting. Never fails.</summary>
+    private async Task WriteWaitingAsync(List<LogEntry>? entries)
     {
-        try
+        for (; entries is not null; entries = Take())
         {
-            var rows = await SendAsync(entry).WaitAsync(ResponseTimeout).ConfigureAwait(false);
-            if (rows == 1)
+            var stored = await WriteAsync(entries).ConfigureAwait(false);
+            for (var i = 0; i < entries.Count; i++)
             {
-                return LogOutcome.Written;
+                _ = CompleteAsync(entries[i], stored[i]);
             }
         }
-        catch (Exception e) when (PostgresConnections.IsFailure(e))
-        {
-            // The entry may have been stored despite the error. ResolveAsync checks that.
-            entry.MayBeStored = true;
-        }
-
-        return await resolver.ResolveAsync(entry).ConfigureAwait(false);
     }
 
-    private async Task<int> SendAsync(LogEntry entry)
-    {
-        await using var connection = await connections.OpenAsync(default).ConfigureAwait(false);
-        return await entry.AppendAsync(connection).ConfigureAwait(false);
-    }
+    /// <summary>Gives an entry its outcome. Never fails.</summary>
+    private async Task CompleteAsync(LogEntry entry, bool isStored) =>
+        entry.Complete(
+            isStored ? LogOutcome.Written : await resolver.ResolveAsync(entry).ConfigureAwait(false)
+        );
 
-    /// <summary>
-    /// Called after a write. Starts writing the waiting entries, or frees the connection slot if none
-    /// are waiting.
-    /// </summary>
-    private void Continue()
+    /// <summary>Returns the next waiting entries. If there are none, ends the writer and returns null.</summary>
+    private List<LogEntry>? Take()
     {
+        List<LogEntry> entries;
         lock (_gate)
         {
             if (_waiting.Count == 0)
             {
                 _running--;
-                return;
+                return null;
             }
-        }
 
-        _ = WriteWaitingAsync();
-    }
-
-    private async Task WriteWaitingAsync()
-    {
-        while (Take() is { Count: > 0 } entries)
-        {
-            var written = await WriteAllAsync(entries).ConfigureAwait(false);
-            for (var i = 0; i < entries.Count; i++)
-            {
-                if (written[i])
-                {
-                    entries[i].Complete(LogOutcome.Written);
-                }
-                else
-                {
-                    _ = ResolveAsync(entries[i]);
-                }
-            }
-        }
-    }
-
-    private async Task ResolveAsync(LogEntry entry) =>
-        entry.Complete(await resolver.ResolveAsync(entry).ConfigureAwait(false));
-
-    private List<LogEntry> Take()
-    {
-        var entries = new List<LogEntry>();
-        var bytes = 0;
-        lock (_gate)
-        {
+            entries = [];
+            var bytes = 0;
             while (entries.Count < EntriesMax && bytes < BytesMax && _waiting.TryDequeue(out var e))
             {
                 entries.Add(e);
                 bytes += e.Bytes;
-            }
-
-            if (entries.Count == 0)
-            {
-                _running--;
             }
         }
 
@@ -153,32 +104,34 @@ internal sealed class LogWriter(PostgresConnections connections, LogResolver res
         return entries;
     }
 
-    /// <summary>Writes entries in one transaction. Returns which of them are stored.</summary>
-    private async Task<bool[]> WriteAllAsync(List<LogEntry> entries)
+    /// <summary>Writes entries in one transaction. Returns which of them are stored. Never fails.</summary>
+    private async Task<bool[]> WriteAsync(List<LogEntry> entries)
     {
         try
         {
-            return await SendAllAsync(entries).WaitAsync(ResponseTimeout).ConfigureAwait(false);
+            return await connections
+                .RunAsync(
+                    async (session, ct) =>
+                    {
+                        var statements = entries
+                            .ConvertAll(static entry => entry.ToStatement())
+                            .ToArray();
+                        await session.ExecuteAsync(ct, statements).ConfigureAwait(false);
+                        return Array.ConvertAll(
+                            statements,
+                            static append => append.RecordsAffected == 1
+                        );
+                    },
+                    ResponseTimeout + LogEntry.TimeToSend(entries.Sum(static entry => entry.Bytes)),
+                    CancellationToken.None
+                )
+                .ConfigureAwait(false);
         }
-        catch (Exception e) when (PostgresConnections.IsFailure(e))
+        catch (Exception)
         {
+            // The resolver tries again, and logs the error if it persists.
             entries.ForEach(static entry => entry.MayBeStored = true);
             return new bool[entries.Count];
         }
-    }
-
-    private async Task<bool[]> SendAllAsync(List<LogEntry> entries)
-    {
-        await using var connection = await connections.OpenAsync(default).ConfigureAwait(false);
-        await using var batch = new NpgsqlBatch(connection) { Timeout = 0 };
-        foreach (var entry in entries)
-        {
-            batch.BatchCommands.Add(entry.ToBatchCommand());
-        }
-
-        await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
-        return [.. batch.BatchCommands.Cast<NpgsqlBatchCommand>().Select(IsStored)];
-
-        static bool IsStored(NpgsqlBatchCommand command) => command.RecordsAffected == 1;
     }
 }

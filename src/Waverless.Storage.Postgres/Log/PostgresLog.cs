@@ -4,19 +4,21 @@ using Waverless.Cluster.Placement;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
-using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.Storage.Postgres.Log;
 
 /// <summary>The shared log and checkpoint of all partitions, in PostgreSQL.</summary>
 /// <param name="connections">Connections to the database.</param>
-/// <param name="writer">Appends entries.</param>
-/// <param name="self">Returns the id of this node.</param>
+/// <param name="resolver">Resolves appends that have failed.</param>
+/// <param name="self">Id of this node.</param>
+/// <param name="format">Format of the tables.</param>
 internal sealed class PostgresLog(
     PostgresConnections connections,
-    LogWriter writer,
-    Func<NodeId> self
+    LogResolver resolver,
+    NodeId self,
+    int format
 ) : ISharedLog
 {
     /// <summary>
@@ -25,108 +27,95 @@ internal sealed class PostgresLog(
     /// </summary>
     private const long OrderedValueBytesMin = 32 * 1024;
 
-    public Task<IReadOnlyList<LogHead>> FindAsync(
+    private readonly LogWriter _writer = new(connections.Commits, resolver);
+
+    private int Self => (int)self.Value;
+
+    public async Task<IReadOnlyList<LogHead>> FindAsync(
         IReadOnlyCollection<int> shards,
         CancellationToken ct
     ) =>
-        connections.RunAsync<IReadOnlyList<LogHead>>(
-            async (connection, ct) =>
-            {
-                await using var command = Command(connection, LogStatements.Find, shards.ToArray());
-                await using var reader = await command.ExecuteReaderAsync(ct);
-                var found = new List<LogHead>();
-                while (await reader.ReadAsync(ct))
-                {
-                    found.Add(
-                        new LogHead(
-                            new PartitionId(reader.GetString(1), reader.GetInt32(2)),
-                            reader.GetInt64(0),
-                            reader.GetInt64(3),
-                            (uint)reader.GetInt64(4),
-                            (ulong)reader.GetInt64(5)
-                        )
-                    );
-                }
-
-                return found;
-            },
-            ct
+        await connections.QueryAsync(
+            HeadOf,
+            ct,
+            Statement.Of(LogStatements.Find).With(shards.ToArray())
         );
 
-    public Task<LogHead> OpenAsync(PartitionId partition, LogStart first, CancellationToken ct) =>
-        connections.RunAsync(
-            async (connection, ct) =>
-            {
-                var (app, number, node) = (partition.App, partition.Number, (int)self().Value);
-                await using var create = Command(
-                    connection,
-                    LogStatements.Create,
-                    PartitionOwners.ShardOf(partition),
-                    node,
-                    app,
-                    number,
-                    (long)first.Revision,
-                    (long)first.Incarnation,
-                    first.Records
-                );
-                await create.ExecuteNonQueryAsync(ct);
-                await using var find = Command(
-                    connection,
-                    LogStatements.FindOne,
-                    app,
-                    number,
-                    node
-                );
-                await using var reader = await find.ExecuteReaderAsync(ct);
-                return await reader.ReadAsync(ct)
-                    ? new LogHead(
-                        partition,
-                        reader.GetInt64(0),
-                        reader.GetInt64(1),
-                        (uint)reader.GetInt64(2),
-                        (ulong)reader.GetInt64(3)
-                    )
-                    : throw NotOwner(partition);
-            },
+    public async Task<LogHead> OpenAsync(
+        PartitionId partition,
+        LogStart first,
+        CancellationToken ct
+    )
+    {
+        var create = Statement
+            .Of(LogStatements.Create)
+            .With(PartitionOwners.ShardOf(partition))
+            .With(Self)
+            .With(partition.App)
+            .With(partition.Number)
+            .With((long)first.Revision)
+            .With((long)first.Incarnation)
+            .With(first.Records);
+        var find = Statement
+            .Of(LogStatements.FindOne)
+            .With(partition.App)
+            .With(partition.Number)
+            .With(Self);
+        var heads = await connections.Control.RunAsync(
+            (session, ct) =>
+                session.ReadAsync(
+                    reader => Session.RowsAsync(reader, HeadOf, ct),
+                    ct,
+                    create,
+                    find
+                ),
+            PostgresConnections.ControlTimeout,
             ct
         );
+        return heads is [var head] ? head : throw NotOwner(partition);
+    }
 
-    public Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct) =>
-        connections.RunAsync(
-            async (connection, ct) =>
+    public async Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct)
+    {
+        var (claimed, flushed) = await ClaimAsync(head, ct);
+        return await connections.Loads.RunAsync(
+            async (session, ct) =>
             {
-                var (claimed, flushed) = await ClaimAsync(connection, head, ct);
-                await ReadRecordsAsync(connection, head.Id, reader, ct);
-                await ReadEntriesAsync(connection, head.Id, flushed, reader, ct);
+                await using var transaction = await session.BeginAsync(ct);
+                await ReadRecordsAsync(session, head.Id, reader, ct);
+                await ReadEntriesAsync(session, head.Id, flushed, reader, ct);
+                await transaction.CommitAsync(ct);
                 return claimed;
             },
+            Timeout.InfiniteTimeSpan,
             ct
         );
+    }
 
-    public Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader) =>
-        connections.RunAsync(
-            async (connection, ct) =>
-            {
-                await using var command = Command(
-                    connection,
-                    LogStatements.ReadOldest,
-                    head.Id,
-                    (long)portion.Through,
-                    portion.EntriesMax,
-                    portion.BytesMax
-                );
-                await using var rows = await command.ExecuteReaderAsync(ct);
-                ulong? last = null;
-                while (await rows.ReadAsync(ct))
-                {
-                    last = (ulong)rows.GetInt64(0);
-                    reader.AddEntry(rows.GetFieldValue<byte[]>(1));
-                }
+    public async Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader)
+    {
+        var read = Statement
+            .Of(LogStatements.ReadOldest)
+            .With(head.Id)
+            .With((long)portion.Through)
+            .With(portion.EntriesMax)
+            .With(portion.BytesMax);
 
-                return last;
-            },
+        // The reader gets the entries afterwards, because a query that has timed out can go on.
+        var entries = await connections.Checkpoints.RunAsync(
+            (session, ct) =>
+                session.QueryAsync(
+                    static row =>
+                        (Revision: (ulong)row.GetInt64(0), Records: row.GetFieldValue<byte[]>(1)),
+                    ct,
+                    read
+                ),
+            CheckpointWriter.StatementTimeout,
             CancellationToken.None
         );
+        entries.ForEach(entry => reader.AddEntry(entry.Records));
+        return entries is [.., var last] ? last.Revision : null;
+    }
 
     public ValueTask<LogOutcome> AppendAsync(
         LogHead head,
@@ -134,123 +123,117 @@ internal sealed class PostgresLog(
         ulong revision,
         ReadOnlyMemory<byte> records,
         ISharedTransaction? within
-    ) =>
-        within is FunctionTransaction transaction
-            ? transaction.AppendAsync(
-                new LogEntry(head, before, revision, records) { IsOfFunction = true },
-                writer
-            )
-            : writer.AppendAsync(new LogEntry(head, before, revision, records));
+    )
+    {
+        var entry = new LogEntry(head, before, revision, records)
+        {
+            Format = format,
+            IsOfFunction = within is FunctionTransaction,
+        };
+        return within is FunctionTransaction transaction
+            ? transaction.AppendAsync(entry, _writer)
+            : _writer.AppendAsync(entry);
+    }
 
-    public Task<bool> CheckpointAsync(
+    public async Task<bool> CheckpointAsync(
         LogHead head,
         ulong revision,
         IEnumerable<MovedRecord> changes
-    ) =>
-        connections.RunAsync(
-            async (connection, ct) =>
-            {
-                var writer = await CheckpointWriter.BeginAsync(connection, head, ct);
-                if (writer is null)
-                {
-                    return false;
-                }
-
-                foreach (var change in changes)
-                {
-                    await writer.AddAsync(change, ct);
-                }
-
-                return await writer.CompleteAsync((long)revision, ct);
-            },
-            CancellationToken.None
-        );
-
-    /// <summary>Creates a command with positional parameters.</summary>
-    public static NpgsqlCommand Command(
-        NpgsqlConnection connection,
-        string sql,
-        params object?[] parameters
     )
     {
-        var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
-        foreach (var parameter in parameters)
+        if (await CheckpointWriter.BeginAsync(connections.Checkpoints, head) is not { } writer)
         {
-            command.Parameters.Add(new NpgsqlParameter { Value = parameter ?? DBNull.Value });
+            return false;
         }
 
-        return command;
+        foreach (var change in changes)
+        {
+            await writer.AddAsync(change);
+        }
+
+        return await writer.CompleteAsync((long)revision);
     }
 
-    /// <summary>Runs a statement. Returns the number of changed rows.</summary>
-    public static async Task<int> RunAsync(
-        NpgsqlConnection connection,
-        string sql,
-        CancellationToken ct,
-        params object?[] parameters
-    )
-    {
-        await using var command = Command(connection, sql, parameters);
-        return await command.ExecuteNonQueryAsync(ct);
-    }
+    private static LogHead HeadOf(NpgsqlDataReader row) =>
+        new(
+            new PartitionId(row.GetString(1), row.GetInt32(2)),
+            row.GetInt64(0),
+            row.GetInt64(3),
+            (uint)row.GetInt64(4),
+            (ulong)row.GetInt64(5)
+        );
 
     private static StorageException NotOwner(PartitionId partition) =>
         new(StorageError.Unavailable, $"Another node owns {partition} now.");
 
     private async Task<(LogHead Claimed, long Flushed)> ClaimAsync(
-        NpgsqlConnection connection,
         LogHead head,
         CancellationToken ct
     )
     {
-        await using var claim = Command(
-            connection,
-            LogStatements.Claim,
-            head.Id,
-            (int)self().Value
+        // The claim can wait for a lock, so it must not take the connections for short statements.
+        var rows = await connections.Loads.RunAsync(
+            (session, ct) =>
+                session.QueryAsync(
+                    row =>
+                        (
+                            head with
+                            {
+                                Epoch = row.GetInt64(0),
+                                Revision = (ulong)row.GetInt64(1),
+                                IsRestored = row.GetBoolean(3),
+                            },
+                            row.GetInt64(2)
+                        ),
+                    ct,
+                    Statement.Of(LogStatements.Lock).With(head.Id),
+                    Statement.Of(LogStatements.Claim).With(head.Id).With(Self)
+                ),
+            PostgresConnections.ControlTimeout,
+            ct
         );
-        await using var row = await claim.ExecuteReaderAsync(ct);
-        return await row.ReadAsync(ct)
-            ? (
-                head with
-                {
-                    Epoch = row.GetInt64(0),
-                    Revision = (ulong)row.GetInt64(1),
-                },
-                row.GetInt64(2)
-            )
-            : throw NotOwner(head.Partition);
+        return rows is [var claim] ? claim : throw NotOwner(head.Partition);
     }
 
     private static async Task ReadRecordsAsync(
-        NpgsqlConnection connection,
+        Session session,
         long partition,
         ILogReader into,
         CancellationToken ct
     )
     {
-        await using var measure = Command(connection, LogStatements.MeanValueBytes, partition);
-        var inOrder = await measure.ExecuteScalarAsync(ct) is >= OrderedValueBytesMin;
-        await using var copy = await connection.BeginRawBinaryCopyAsync(
-            LogStatements.ReadRecords(partition, inOrder),
+        var mean = await session.QueryAsync(
+            static row => row.GetFieldValue<long?>(0),
+            ct,
+            Statement.Of(LogStatements.MeanValueBytes).With(partition)
+        );
+        await using var copy = await session.Connection.BeginRawBinaryCopyAsync(
+            LogStatements.ReadRecords(partition, inOrder: mean[0] >= OrderedValueBytesMin),
             ct
         );
         await CopyReader.ReadAsync(copy, into, ct);
     }
 
-    private static async Task ReadEntriesAsync(
-        NpgsqlConnection connection,
+    private static Task<bool> ReadEntriesAsync(
+        Session session,
         long partition,
         long after,
         ILogReader into,
         CancellationToken ct
-    )
-    {
-        await using var command = Command(connection, LogStatements.ReadEntries, partition, after);
-        await using var rows = await command.ExecuteReaderAsync(ct);
-        while (await rows.ReadAsync(ct))
-        {
-            into.AddEntry(rows.GetFieldValue<byte[]>(0));
-        }
-    }
+    ) =>
+        session.ReadAsync(
+            async rows =>
+            {
+                while (await rows.ReadAsync(ct))
+                {
+                    into.AddEntry(rows.GetFieldValue<byte[]>(0));
+                }
+
+                return true;
+            },
+            ct,
+            // Sorting a long log would take minutes before the first entry arrives.
+            Statement.Of("SET LOCAL enable_sort = off"),
+            Statement.Of(LogStatements.ReadEntries).With(partition).With(after)
+        );
 }

@@ -3,28 +3,23 @@ using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Messaging;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
-using static Waverless.Storage.Postgres.Log.PostgresLog;
 
 namespace Waverless.Storage.Postgres.Registry;
 
 /// <summary>The nodes and the owners of the shards, in PostgreSQL.</summary>
-internal sealed class PostgresRegistry(PostgresConnections connections, ClusterNode self)
+internal sealed class PostgresRegistry(PostgresConnections connections, Registration own)
     : IClusterRegistry,
         IAsyncDisposable
 {
-    /// <summary>
-    /// Time after which an unanswered renewal of the node's registration is retried on another
-    /// connection. The first attempt keeps running, because the primary server may only be waiting
-    /// for a standby.
-    /// </summary>
+    /// <summary>Time after which an unanswered renewal is retried on another connection.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
-    private long _version;
-    private ImmutableArray<ShardOwner> _shards = [];
-    private NpgsqlConnection? _listening;
+    private readonly ChangeListener _changes = new(connections);
 
-    private int Self => (int)self.Id.Value;
+    // The result of the last renewal. A renewal that has timed out does not change it.
+    private Known _known = new(new RegistryView(0, "", [], []), [], null);
 
     public async Task<RegistryView> RenewAsync(
         bool isReady,
@@ -32,213 +27,173 @@ internal sealed class PostgresRegistry(PostgresConnections connections, ClusterN
         CancellationToken ct
     )
     {
-        try
-        {
-            return await connections
-                .RunAsync((connection, ct) => RenewAsync(connection, isReady, ct), ct)
-                .WaitAsync(ResponseTimeout, ct);
-        }
-        catch (TimeoutException e)
-        {
-            throw PostgresConnections.Failure(e);
-        }
+        var known = _known;
+        _known = await connections.Leases.RunAsync(
+            async (session, ct) =>
+                await RenewAsync(session, isReady, details, known, ct)
+                ?? await RegisterAgainAsync(session, isReady, details, known, ct),
+            ResponseTimeout,
+            ct
+        );
+        return _known.View;
     }
+
+    /// <summary>Returns the nodes that are registered now.</summary>
+    public async Task<List<RegisteredNode>> ReadNodesAsync(CancellationToken ct) =>
+        await connections.QueryAsync(row => NodeOf(row, _known, []), ct, ReadNodes(_known));
 
     public Task AssignAsync(
         IReadOnlyCollection<ShardChange> changes,
         RegisteredNode? lost,
         CancellationToken ct
     ) =>
-        connections.RunAsync(
-            async (connection, ct) =>
-            {
-                await using var transaction = await connection.BeginTransactionAsync(ct);
-                await RunAsync(connection, RegistryStatements.BeginAssign, ct);
-                if (
-                    lost is not null
-                    && await RunAsync(
-                        connection,
-                        RegistryStatements.Remove,
-                        ct,
-                        (int)lost.Id.Value,
-                        lost.Generation,
-                        lost.Heartbeat
-                    ) == 0
-                )
-                {
-                    return false;
-                }
-
-                await RunAsync(
-                    connection,
-                    RegistryStatements.Assign,
-                    ct,
-                    changes.Select(change => change.Shard).ToArray(),
-                    changes.Select(change => change.Epoch).ToArray(),
-                    changes.Select(change => (int)change.To.Value).ToArray()
-                );
-                await RunAsync(connection, $"NOTIFY {Schema.Channel}", ct);
-                await transaction.CommitAsync(CancellationToken.None);
-                return true;
-            },
-            ct
+        connections.ExecuteAsync(
+            ct,
+            Statement.Of(RegistryStatements.BeginAssign),
+            Statement
+                .Of(RegistryStatements.Assign)
+                .With(changes.Select(change => change.Shard).ToArray())
+                .With(changes.Select(change => change.Epoch).ToArray())
+                .With(changes.Select(change => (int)change.To.Value).ToArray())
+                .With((int)(lost?.Id.Value ?? 0))
+                .With(lost?.Generation ?? 0)
+                .With(lost?.Heartbeat ?? 0),
+            Statement.Of(RegistryStatements.Notify)
         );
 
     public Task BeginLeaveAsync(NodeId node, CancellationToken ct) =>
-        connections.RunAsync(
-            async (connection, ct) =>
-            {
-                await RunAsync(connection, RegistryStatements.BeginLeave, ct, (int)node.Value);
-                return await RunAsync(connection, $"NOTIFY {Schema.Channel}", ct);
-            },
-            ct
+        connections.ExecuteAsync(
+            ct,
+            Statement.Of(RegistryStatements.BeginLeave).With((int)node.Value),
+            Statement.Of(RegistryStatements.Notify)
         );
 
-    public async Task WaitForChangeAsync(CancellationToken ct)
-    {
-        try
-        {
-            if (_listening is null)
-            {
-                var connection = await connections.OpenAsync(ct);
-                try
-                {
-                    await RunAsync(connection, $"LISTEN {Schema.Channel}", ct);
-                    _listening = connection;
-                }
-                catch
-                {
-                    await connection.DisposeAsync();
-                    throw;
-                }
-            }
-
-            await _listening.WaitAsync(ct);
-        }
-        catch (Exception e) when (PostgresConnections.IsFailure(e))
-        {
-            await DisposeAsync();
-            throw PostgresConnections.Failure(e);
-        }
-    }
+    public Task WaitForChangeAsync(CancellationToken ct) => _changes.WaitAsync(ct);
 
     public Task LeaveAsync(CancellationToken ct) =>
-        connections.RunAsync(
-            (connection, ct) => RunAsync(connection, RegistryStatements.Leave, ct, Self),
-            ct
+        connections.ExecuteAsync(ct, own.IfOwn(RegistryStatements.Leave));
+
+    public ValueTask DisposeAsync() => _changes.DisposeAsync();
+
+    private static NpgsqlBatchCommand ReadNodes(Known known) =>
+        Statement.Of(RegistryStatements.ReadNodes).With(known.Details.Keys.ToArray());
+
+    private static RegisteredNode NodeOf(
+        NpgsqlDataReader row,
+        Known known,
+        Dictionary<string, byte[]> details
+    )
+    {
+        var address = new NodeAddress(
+            new NodeId((uint)row.GetInt32(0)),
+            row.GetString(4),
+            row.GetInt32(5)
         );
-
-    public async ValueTask DisposeAsync()
-    {
-        if (Interlocked.Exchange(ref _listening, null) is { } connection)
+        var node = new ClusterNode(address, (NodeRoles)row.GetInt32(6))
         {
-            // The connection must be closed: in the pool, it would continue to listen.
-            NpgsqlConnection.ClearPool(connection);
-            await connection.DisposeAsync();
-        }
-    }
-
-    /// <summary>Reads the registered nodes from the result of <c>ReadNodes</c>.</summary>
-    public static async Task<ImmutableArray<RegisteredNode>> ReadNodesAsync(
-        NpgsqlDataReader reader,
-        CancellationToken ct
-    )
-    {
-        var nodes = ImmutableArray.CreateBuilder<RegisteredNode>();
-        while (await reader.ReadAsync(ct))
+            Weight = row.GetDouble(7),
+            Tags = [.. row.GetFieldValue<string[]>(8)],
+            HttpAddress = row.IsDBNull(9) ? null : row.GetString(9),
+        };
+        byte[] published = [];
+        if (!row.IsDBNull(11))
         {
-            var id = new NodeId((uint)reader.GetInt32(0));
-            var address = new NodeAddress(id, reader.GetString(4), reader.GetInt32(5));
-            var node = new ClusterNode(address, (NodeRoles)reader.GetInt32(6))
-            {
-                Weight = reader.GetDouble(7),
-                Tags = [.. reader.GetFieldValue<string[]>(8)],
-                HttpAddress = reader.IsDBNull(9) ? null : reader.GetString(9),
-            };
-            nodes.Add(
-                new(
-                    node,
-                    reader.GetInt64(1),
-                    reader.GetInt64(2),
-                    reader.GetBoolean(3),
-                    reader.GetBoolean(10)
-                )
-            );
+            var version = row.GetString(11);
+            published = details[version] = row.IsDBNull(12)
+                ? known.Details[version]
+                : row.GetFieldValue<byte[]>(12);
         }
 
-        return nodes.ToImmutable();
+        return new(node, row.GetInt64(1), row.GetInt64(2), row.GetBoolean(3), row.GetBoolean(10))
+        {
+            Details = published,
+        };
     }
 
-    private async Task<RegistryView> RenewAsync(
-        NpgsqlConnection connection,
+    /// <summary>
+    /// Handles a registration that is missing. Other nodes delete it after a day without renewal, and
+    /// a standby that was promoted may never have received it.
+    /// </summary>
+    /// <exception cref="NodeEvictedException">The node must not register again.</exception>
+    private async Task<Known> RegisterAgainAsync(
+        Session session,
         bool isReady,
+        ReadOnlyMemory<byte> details,
+        Known known,
         CancellationToken ct
     )
     {
-        var view = await RenewOnceAsync(connection, isReady, ct);
-        if (view.Nodes.Any(node => node.Id == self.Id))
+        var (current, stored, _) = await Origin.ReadAsync(session, system: 0, ct);
+        if (current.Table != own.Tables.Table || (stored?.Restore ?? 0) != own.Tables.Restore)
         {
-            return view;
+            throw new NodeEvictedException(DataAlert.Restored);
         }
 
-        // This node's registration is missing. Other nodes may have deleted it after a day without
-        // renewal, or the database may have been restored from a backup.
-        await RunAsync(
-            connection,
-            RegistryStatements.AddAgain,
+        await session.ExecuteAsync(ct, own.AddAgain());
+        return await RenewAsync(session, isReady, details, known with { Published = null }, ct)
+            ?? throw new NodeEvictedException(DataAlert.IdTaken(own.Self.Id));
+    }
+
+    /// <summary>Renews the registration. Returns null if it is not in the tables.</summary>
+    private async Task<Known?> RenewAsync(
+        Session session,
+        bool isReady,
+        ReadOnlyMemory<byte> details,
+        Known known,
+        CancellationToken ct
+    )
+    {
+        var renew = own.IfOwn(RegistryStatements.Renew).With(isReady);
+        var isPublished =
+            known.Published is { } published && published.Span.SequenceEqual(details.Span);
+        var next = await session.ReadAsync(
+            reader => ReadViewAsync(reader, known, ct),
             ct,
-            self.Address.Host,
-            self.Address.Port,
-            (int)self.Roles,
-            self.Weight,
-            self.Tags.ToArray(),
-            self.HttpAddress,
-            Self
+            [
+                renew,
+                .. isPublished
+                    ? []
+                    : new[] { own.IfOwn(RegistryStatements.PutDetails).With(details) },
+                ReadNodes(known),
+                Statement.Of(RegistryStatements.ReadVersion),
+                Statement.Of(RegistryStatements.ReadShards).With(known.View.Version),
+            ]
         );
-        return await RenewOnceAsync(connection, isReady, ct);
+        return renew.RecordsAffected == 1
+            ? next with
+            {
+                Published = next.View.Nodes.First(node => node.Id == own.Self.Id).Details,
+            }
+            : null;
     }
 
-    private async Task<RegistryView> RenewOnceAsync(
-        NpgsqlConnection connection,
-        bool isReady,
+    private static async Task<Known> ReadViewAsync(
+        NpgsqlDataReader reader,
+        Known known,
         CancellationToken ct
     )
     {
-        await using var batch = new NpgsqlBatch(connection) { Timeout = 0 };
-        Add(batch, RegistryStatements.Renew, Self, isReady);
-        Add(batch, RegistryStatements.ReadNodes);
-        Add(batch, RegistryStatements.ReadVersion);
-        Add(batch, RegistryStatements.ReadShards, Volatile.Read(ref _version));
-        await using var reader = await batch.ExecuteReaderAsync(ct);
-        var nodes = await ReadNodesAsync(reader, ct);
+        Dictionary<string, byte[]> details = [];
+        var nodes = await Session.RowsAsync(reader, row => NodeOf(row, known, details), ct);
         await reader.NextResultAsync(ct);
         await reader.ReadAsync(ct);
-        var version = reader.GetInt64(0);
-        var server = reader.GetString(1);
+        var (version, server) = (reader.GetInt64(0), reader.GetString(1));
         await reader.NextResultAsync(ct);
-        var shards = ImmutableArray.CreateBuilder<ShardOwner>();
-        while (await reader.ReadAsync(ct))
-        {
-            shards.Add(new(new NodeId((uint)reader.GetInt32(0)), reader.GetInt64(1)));
-        }
-
-        if (shards.Count > 0)
-        {
-            _shards = shards.ToImmutable();
-            Volatile.Write(ref _version, version);
-        }
-
-        return new RegistryView(version, server, nodes, _shards);
+        var shards = await Session.RowsAsync(
+            reader,
+            static row => new ShardOwner(new NodeId((uint)row.GetInt32(0)), row.GetInt64(1)),
+            ct
+        );
+        ImmutableArray<ShardOwner> owners = shards.Count > 0 ? [.. shards] : known.View.Shards;
+        return new Known(new RegistryView(version, server, [.. nodes], owners), details, null);
     }
 
-    private static void Add(NpgsqlBatch batch, string sql, params object[] parameters)
-    {
-        var command = new NpgsqlBatchCommand(sql);
-        foreach (var parameter in parameters)
-        {
-            command.Parameters.Add(new NpgsqlParameter { Value = parameter });
-        }
-
-        batch.BatchCommands.Add(command);
-    }
+    /// <param name="View">The registry.</param>
+    /// <param name="Details">The details of the nodes, by their versions.</param>
+    /// <param name="Published">This node's details in the database. Null if they are unknown.</param>
+    private sealed record Known(
+        RegistryView View,
+        Dictionary<string, byte[]> Details,
+        ReadOnlyMemory<byte>? Published
+    );
 }

@@ -1,33 +1,18 @@
 using Npgsql;
-using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>
-/// Connections for the SQL of functions. They are separate from the connections of the node, so
-/// that functions that hold a connection for a long time do not delay commits. Thread-safe.
+/// Connections for the SQL of functions. Their number is limited, so that functions that hold a
+/// connection for a long time do not delay commits. Thread-safe.
 /// </summary>
-internal sealed class FunctionConnections : IAsyncDisposable
+internal sealed class FunctionConnections(PostgresConnections node) : IDisposable
 {
-    /// <summary>
-    /// Maximum number of connections if the connection string has no <c>Maximum Pool Size</c>.
-    /// </summary>
-    private const int ConnectionsMax = 32;
+    private readonly SemaphoreSlim _free = new(node.Sources.FunctionsMax);
 
-    private readonly PostgresConnections _connections;
-    private readonly SemaphoreSlim _free;
-
-    public FunctionConnections(string connectionString)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(connectionString);
-        if (!settings.ShouldSerialize("Maximum Pool Size"))
-        {
-            settings.MaxPoolSize = ConnectionsMax;
-        }
-
-        _connections = new PostgresConnections(settings.ConnectionString, isOfFunctions: true);
-        _free = new SemaphoreSlim(settings.MaxPoolSize);
-    }
+    /// <summary>The node's own connections to the same database.</summary>
+    public PostgresConnections Node => node;
 
     /// <summary>Opens a connection. If all connections are in use, waits until one is free.</summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
@@ -36,7 +21,7 @@ internal sealed class FunctionConnections : IAsyncDisposable
         await _free.WaitAsync(ct);
         try
         {
-            return await _connections.OpenAsync(ct);
+            return await DataSources.OpenAsync(node.Sources.Functions, ct);
         }
         catch
         {
@@ -51,7 +36,7 @@ internal sealed class FunctionConnections : IAsyncDisposable
         _free.Wait(ct);
         try
         {
-            return _connections.Open();
+            return DataSources.Open(node.Sources.Functions);
         }
         catch
         {
@@ -84,9 +69,5 @@ internal sealed class FunctionConnections : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _connections.DisposeAsync();
-        _free.Dispose();
-    }
+    public void Dispose() => _free.Dispose();
 }

@@ -51,8 +51,10 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
             _connections = connections;
         }
 
-        var transaction = _connection.BeginTransaction();
-        _transaction = new FunctionTransaction(_connection, transaction);
+        // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
+        var node = _connections!.Node;
+        var transaction = _connection.BeginTransaction(node.Server.Isolation);
+        _transaction = new FunctionTransaction(_connection, transaction, node);
         return transaction;
     }
 

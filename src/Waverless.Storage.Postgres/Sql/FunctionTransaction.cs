@@ -1,7 +1,7 @@
 using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
-using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
 
 namespace Waverless.Storage.Postgres.Sql;
@@ -12,7 +12,8 @@ namespace Waverless.Storage.Postgres.Sql;
 /// </summary>
 internal sealed class FunctionTransaction(
     NpgsqlConnection connection,
-    NpgsqlTransaction transaction
+    NpgsqlTransaction transaction,
+    PostgresConnections node
 ) : ISharedTransaction
 {
     /// <summary>
@@ -68,7 +69,12 @@ internal sealed class FunctionTransaction(
             await using var batch = new NpgsqlBatch(connection, transaction);
             batch.BatchCommands.Add(new NpgsqlBatchCommand(CheckConstraints));
             batch.BatchCommands.Add(new NpgsqlBatchCommand(FindId));
-            return await batch.ExecuteScalarAsync().ConfigureAwait(false) is long;
+            batch.BatchCommands.Add(node.AfterFunction.ToStatement(isLocal: true));
+            await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
+            await reader.ReadAsync().ConfigureAwait(false);
+            var hasChanges = !await reader.IsDBNullAsync(0).ConfigureAwait(false);
+            await reader.NextResultAsync().ConfigureAwait(false);
+            return hasChanges;
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -145,7 +151,7 @@ internal sealed class FunctionTransaction(
     private static bool IsRolledBack(PostgresException e) => e.InvariantSeverity == "ERROR";
 
     private static bool IsFailure(Exception e) =>
-        PostgresConnections.IsFailure(e) || e is InvalidOperationException;
+        ConnectionQuota.IsFailure(e) || e is InvalidOperationException;
 
     /// <summary>
     /// Uses another connection to determine whether the transaction was committed. If it was not, the
@@ -170,13 +176,18 @@ internal sealed class FunctionTransaction(
 
     private async Task<int> SendAsync(LogEntry entry)
     {
-        var append = entry.ToBatchCommand();
+        var append = entry.ToStatement();
         await using var batch = new NpgsqlBatch(connection, transaction)
         {
-            Timeout = AppendTimeout,
+            Timeout = AppendTimeout + (int)LogEntry.TimeToSend(entry.Bytes).TotalSeconds,
         };
         batch.BatchCommands.Add(new NpgsqlBatchCommand(LimitLock));
         batch.BatchCommands.Add(append);
+        if (!node.Server.IsPooled)
+        {
+            await batch.PrepareAsync().ConfigureAwait(false);
+        }
+
         await batch.ExecuteNonQueryAsync().ConfigureAwait(false);
         return append.RecordsAffected;
     }

@@ -1,11 +1,10 @@
-using Npgsql;
 using NpgsqlTypes;
 using Waverless.Cluster.Placement;
 using Waverless.Events;
 using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
-using Waverless.Storage.Postgres.Log;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Recovery;
 
 namespace Waverless.Storage.Postgres.Transfer;
@@ -39,17 +38,21 @@ internal static class StoreAttachment
             );
         }
 
-        await using var connections = await StoppedCluster.OpenAsync(connectionString, ct);
+        await using var cluster = await StoppedCluster.OpenAsync(
+            connectionString,
+            mayCreate: true,
+            ct
+        );
         await using var engine = new RocksDbStorageEngine(
             new RocksDbStorageOptions { Folder = store }
         );
         await engine.OpenAsync(new NoListener(), TimeProvider.System, ct);
-        return await connections.RunAsync(
-            async (connection, ct) =>
+        return await cluster.Connections.Loads.RunAsync(
+            async (session, ct) =>
             {
-                await using var transaction = await connection.BeginTransactionAsync(ct);
-                const string Count = "SELECT count(*) FROM wv_partition";
-                if (await StoppedCluster.CountAsync(connection, Count, ct) > 0)
+                await using var transaction = await session.BeginAsync(ct);
+                var any = Statement.Of("SELECT id FROM wv_partition LIMIT 1");
+                if (await session.QueryAsync(row => row.GetInt64(0), ct, any) is not [])
                 {
                     throw new StorageException(
                         StorageError.Failed,
@@ -62,34 +65,33 @@ internal static class StoreAttachment
                 foreach (var partition in engine.Partitions)
                 {
                     using var export = ((IPartitionTransfer)engine).Export(partition);
-                    records += await CopyAsync(connection, partition, export, ct);
+                    records += await CopyAsync(session, partition, export, ct);
                 }
 
                 await transaction.CommitAsync(CancellationToken.None);
                 return new PostgresTransferReport(engine.Partitions.Count, records);
             },
+            Timeout.InfiniteTimeSpan,
             ct
         );
     }
 
     private static async Task<long> CopyAsync(
-        NpgsqlConnection connection,
+        Session session,
         PartitionId partition,
         IPartitionExport export,
         CancellationToken ct
     )
     {
-        await using var add = PostgresLog.Command(
-            connection,
-            AddPartition,
-            partition.App,
-            partition.Number,
-            PartitionOwners.ShardOf(partition),
-            (long)export.LastRevision,
-            (long)export.Incarnation
-        );
-        var id = (long)(await add.ExecuteScalarAsync(ct))!;
-        await using var copy = await connection.BeginBinaryImportAsync(AddRecords, ct);
+        var add = Statement
+            .Of(AddPartition)
+            .With(partition.App)
+            .With(partition.Number)
+            .With(PartitionOwners.ShardOf(partition))
+            .With((long)export.LastRevision)
+            .With((long)export.Incarnation);
+        var id = (await session.QueryAsync(row => row.GetInt64(0), ct, add))[0];
+        await using var copy = await session.Connection.BeginBinaryImportAsync(AddRecords, ct);
         var records = new List<MovedRecord>();
         var count = 0L;
         while (export.ReadNext(records, ReadBytes))

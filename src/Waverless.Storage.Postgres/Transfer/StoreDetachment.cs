@@ -1,11 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
-using Waverless.Storage.Postgres.Database;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
 using Waverless.Storage.Recovery;
 
@@ -19,7 +18,7 @@ internal static class StoreDetachment
     /// <summary>Id of the temporary owner of all shards. No host has this id.</summary>
     private const int Self = int.MaxValue;
 
-    private const string CountRecords = "SELECT count(*) FROM wv_record";
+    private const string CountRecords = "SELECT count(*) FROM wv_record WHERE partition > 0";
 
     public static async Task<PostgresTransferReport> RunAsync(
         string connectionString,
@@ -36,12 +35,17 @@ internal static class StoreDetachment
             );
         }
 
-        await using var connections = await StoppedCluster.OpenAsync(connectionString, ct);
+        await using var cluster = await StoppedCluster.OpenAsync(
+            connectionString,
+            mayCreate: false,
+            ct
+        );
+        var connections = cluster.Connections;
         await SetOwnerAsync(connections, Self, ct);
         try
         {
             Directory.CreateDirectory(dataFolder);
-            return await CopyAsync(connections, store, ct);
+            return await CopyAsync(cluster, store, ct);
         }
         finally
         {
@@ -54,32 +58,28 @@ internal static class StoreDetachment
         int node,
         CancellationToken ct
     ) =>
-        connections.RunAsync(
-            async (connection, ct) =>
-            {
-                await using var command = new NpgsqlCommand(
-                    $"""
-                    UPDATE wv_cluster SET version = version + 1;
-                    UPDATE wv_shard SET epoch = epoch + 1, node = {node};
-                    """,
-                    connection
-                );
-                return await command.ExecuteNonQueryAsync(ct);
-            },
-            ct
+        connections.ExecuteAsync(
+            ct,
+            Statement.Of(Registry.RegistryStatements.BeginAssign),
+            Statement.Of("UPDATE wv_shard SET epoch = epoch + 1, node = $1").With(node)
         );
 
     private static async Task<PostgresTransferReport> CopyAsync(
-        PostgresConnections connections,
+        StoppedCluster cluster,
         string store,
         CancellationToken ct
     )
     {
-        var resolver = new LogResolver(connections, TimeProvider.System, NullLogger.Instance);
+        var resolver = new LogResolver(
+            cluster.Connections.Commits,
+            TimeProvider.System,
+            NullLogger.Instance
+        );
         var log = new PostgresLog(
-            connections,
-            new LogWriter(connections, resolver),
-            static () => new NodeId(Self)
+            cluster.Connections,
+            resolver,
+            new NodeId(Self),
+            cluster.Tables.Format
         );
         await using var engine = new RocksDbStorageEngine(
             new RocksDbStorageOptions { Folder = store }
@@ -96,10 +96,6 @@ internal static class StoreDetachment
             await logged.LoadAsync(head, ct);
         }
 
-        var records = await connections.RunAsync(
-            (connection, ct) => StoppedCluster.CountAsync(connection, CountRecords, ct),
-            ct
-        );
-        return new PostgresTransferReport(heads.Count, records);
+        return new PostgresTransferReport(heads.Count, await cluster.CountAsync(CountRecords, ct));
     }
 }

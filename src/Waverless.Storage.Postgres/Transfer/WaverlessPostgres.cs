@@ -1,10 +1,11 @@
 using Waverless.Kv;
+using Waverless.Storage.Postgres.Database;
 
 namespace Waverless.Storage.Postgres.Transfer;
 
 /// <summary>
-/// Copies the data of a stopped node to PostgreSQL, and back. Revisions stay the same. The source
-/// is not changed.
+/// Maintains the database of a stopped cluster. Copies keep their revisions and leave their source
+/// unchanged. In a connection string, <c>Search Path</c> selects the schema.
 /// </summary>
 public static class WaverlessPostgres
 {
@@ -53,6 +54,32 @@ public static class WaverlessPostgres
         ArgumentException.ThrowIfNullOrEmpty(dataFolder);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
         return StoreDetachment.RunAsync(connectionString, Path.GetFullPath(dataFolder), ct);
+    }
+
+    /// <summary>
+    /// Marks a database as restored from a backup. Its hosts then reject revisions that were issued
+    /// before, and start with paused triggers. Hosts detect a restored dump themselves, but not a
+    /// snapshot or a point-in-time recovery.
+    /// </summary>
+    /// <param name="connectionString">
+    /// Npgsql connection string. All hosts that use the database must be stopped.
+    /// </param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="StorageException">
+    /// The database cannot be used, has no cluster, or a host is using it.
+    /// </exception>
+    public static async Task MarkRestoredAsync(
+        string connectionString,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
+        await using var cluster = await StoppedCluster.OpenAsync(
+            connectionString,
+            mayCreate: false,
+            ct
+        );
+        await ClusterTables.OpenAsync(cluster.Connections, name: null, isRestored: true, ct);
     }
 }
 

@@ -65,7 +65,7 @@ internal sealed class LoggedPartitions(
                 ct
             );
             reader.Flush();
-            if (known > read.Revision)
+            if (known > read.Revision || read.IsRestored)
             {
                 read = await SkipRevisionsAsync(read, import.Number, known);
             }
@@ -83,8 +83,8 @@ internal sealed class LoggedPartitions(
     }
 
     /// <summary>
-    /// Skips revision numbers after the database has lost commits of a partition. This prevents the
-    /// reuse of revisions that this node has already seen.
+    /// Skips revision numbers after the database has lost commits of a partition or was restored.
+    /// This prevents the reuse of revisions that were already issued.
     /// </summary>
     private async Task<LogHead> SkipRevisionsAsync(LogHead head, uint number, ulong known)
     {

@@ -45,11 +45,13 @@ internal static class CertificateCheck
             return null;
         }
 
-        why = ValidateChain(full, identity, isServer, now);
+        // A registry is asked later, in the handshake of each channel, because TLS cannot wait for it.
+        why = identity.Registry is null ? ValidateChain(full, identity, isServer, now) : "";
         return why.Length == 0 ? name : null;
     }
 
-    private static string ValidateChain(
+    /// <summary>Returns why the authority does not vouch for a certificate. Empty if it does.</summary>
+    public static string ValidateChain(
         X509Certificate2 certificate,
         NodeIdentity identity,
         bool isServer,

@@ -60,4 +60,11 @@ public sealed class NodeIdentity : INodeIdentitySource
     public NodeIdentity Current => this;
 
     internal SslStreamCertificateContext Context { get; }
+
+    /// <summary>Decides which nodes are trusted. Null if <see cref="Authority"/> does.</summary>
+    internal IPeerRegistry? Registry { get; private init; }
+
+    /// <summary>Returns this identity with a <see cref="Registry"/>.</summary>
+    internal NodeIdentity WithRegistry(IPeerRegistry registry) =>
+        new(Certificate, Authority) { Registry = registry };
 }

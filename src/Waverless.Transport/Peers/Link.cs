@@ -419,6 +419,7 @@ internal sealed class Link
         {
             channel = await _wire.OpenAsync(patience.Token);
             channel.Traffic = Node.Traffic;
+            await Handshake.CheckRegisteredAsync(channel, Node, isServer: true, patience.Token);
             var hello = new Hello
             {
                 VersionMin = ProtocolVersion.Supported.Min,

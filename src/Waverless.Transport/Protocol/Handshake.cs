@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Waverless.Cluster;
 using Waverless.Messaging;
+using Waverless.Transport.Identity;
 using Waverless.Transport.Protocol.Protos;
 using Waverless.Transport.Wires;
 
@@ -80,7 +81,38 @@ internal static class Handshake
                 ? Parse(Hello.Parser, header)
                 : throw Malformed($"unexpected frame {type} before the handshake");
         Check(hello, channel.Peer, node);
+        await CheckRegisteredAsync(channel, node, isServer: false, ct);
         return hello;
+    }
+
+    /// <summary>Checks that the other node is in this node's registry, if this node has one.</summary>
+    /// <exception cref="WireException">
+    /// The other node is not registered, or the registry cannot be read.
+    /// </exception>
+    public static async ValueTask CheckRegisteredAsync(
+        WireChannel channel,
+        TransportNode node,
+        bool isServer,
+        CancellationToken ct
+    )
+    {
+        var identity = node.Options.Identity.Current;
+        if (identity.Registry is not { } registry)
+        {
+            return;
+        }
+
+        var (certificate, now) = (channel.Certificate!, node.Options.Time.GetUtcNow());
+        bool IsSigned() =>
+            CertificateCheck.ValidateChain(certificate, identity, isServer, now).Length == 0;
+        if (!await registry.ContainsAsync(channel.Peer, certificate, IsSigned, ct))
+        {
+            throw new WireException(
+                TransportErrorCode.NotTrusted,
+                $"this start of node {channel.Peer} is not registered in the database of node {node.Id}; "
+                    + "one of them probably uses a copy of the database"
+            );
+        }
     }
 
     public static ValueTask AcceptAsync(

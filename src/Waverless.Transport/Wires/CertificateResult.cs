@@ -15,6 +15,9 @@ internal sealed class CertificateResult
     /// </summary>
     public string? RejectionReason { get; private set; }
 
+    /// <summary>The other node's certificate. Null unless a registry has yet to check it.</summary>
+    public X509Certificate2? Certificate { get; private set; }
+
     public bool Validate(
         X509Certificate? certificate,
         NodeIdentity identity,
@@ -35,6 +38,11 @@ internal sealed class CertificateResult
             (found, why) = (null, $"node {name.Node} answered, expected {id}");
         }
 
+        // A copy, because TLS disposes the certificate.
+        Certificate =
+            found is not null && identity.Registry is not null
+                ? X509CertificateLoader.LoadCertificate(certificate!.GetRawCertData())
+                : null;
         Peer = found?.Node;
         RejectionReason = found is null ? why : null;
         return found is not null;

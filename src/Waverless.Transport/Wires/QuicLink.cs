@@ -1,5 +1,6 @@
 using System.Net.Quic;
 using System.Runtime.Versioning;
+using System.Security.Cryptography.X509Certificates;
 using Waverless.Cluster;
 using Waverless.Messaging;
 
@@ -9,14 +10,18 @@ namespace Waverless.Transport.Wires;
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
-internal sealed class QuicLink(QuicConnection connection, NodeId peer) : IWireLink
+internal sealed class QuicLink(
+    QuicConnection connection,
+    NodeId peer,
+    X509Certificate2? certificate
+) : IWireLink
 {
     public async ValueTask<WireChannel> OpenAsync(CancellationToken ct)
     {
         try
         {
             var stream = await connection.OpenOutboundStreamAsync(QuicStreamType.Bidirectional, ct);
-            return new QuicChannel(stream, peer);
+            return new QuicChannel(stream, peer) { Certificate = certificate };
         }
         catch (Exception e) when (e is QuicException or ObjectDisposedException)
         {

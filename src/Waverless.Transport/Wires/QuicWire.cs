@@ -69,7 +69,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
                 ForClient(to, verdict),
                 patience.Token
             );
-            return new QuicLink(connection, to.Id);
+            return new QuicLink(connection, to.Id, verdict.Certificate);
         }
         catch (Exception e) when (verdict.RejectionReason is { } why)
         {
@@ -157,7 +157,7 @@ internal sealed class QuicWire(TransportOptions options) : IWire
             while (true)
             {
                 var stream = await connection.AcceptInboundStreamAsync(_stop.Token);
-                accept(new QuicChannel(stream, name.Node));
+                accept(new QuicChannel(stream, name.Node) { Certificate = certificate });
             }
         }
         catch (Exception e)

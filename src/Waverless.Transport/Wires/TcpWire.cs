@@ -58,7 +58,10 @@ internal sealed class TcpWire(TransportOptions options) : IWire
                 TlsRules.ForClient(options.Identity.Current, to.Id, options.Time, verdict),
                 ct
             );
-            return new TcpChannel(socket, tls, verdict.Peer!.Value);
+            return new TcpChannel(socket, tls, verdict.Peer!.Value)
+            {
+                Certificate = verdict.Certificate,
+            };
         }
         catch (Exception e)
         {
@@ -129,7 +132,12 @@ internal sealed class TcpWire(TransportOptions options) : IWire
                 TlsRules.ForServer(options.Identity.Current, options.Time, verdict),
                 patience.Token
             );
-            accept(new TcpChannel(socket, tls, verdict.Peer!.Value));
+            accept(
+                new TcpChannel(socket, tls, verdict.Peer!.Value)
+                {
+                    Certificate = verdict.Certificate,
+                }
+            );
         }
         catch (Exception e)
             when (e

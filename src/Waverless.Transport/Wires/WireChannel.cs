@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Waverless.Cluster;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
@@ -12,6 +13,9 @@ internal abstract class WireChannel
 {
     /// <summary>Id of the other node, from its certificate.</summary>
     public abstract NodeId Peer { get; }
+
+    /// <summary>Certificate of the other node.</summary>
+    public X509Certificate2? Certificate { get; init; }
 
     /// <summary>Counter for the transferred bytes. Null if they are not counted.</summary>
     public Traffic? Traffic { get; set; }

@@ -19,14 +19,12 @@ public sealed class LateStatementTests
     {
         await using var place = new PostgresPlace();
         var (log, head) = await OpenAsync(place);
-        await using var lost = await place.Connections.OpenAsync(Ct);
-        await using var connection = await place.Connections.OpenAsync(Ct);
-        var late = await CheckpointWriter.BeginAsync(lost, head, Ct);
-        var later = await CheckpointWriter.BeginAsync(connection, head, Ct);
-        await later!.AddAsync(Record("tea", "new"), Ct);
-        Assert.True(await later.CompleteAsync(2, Ct));
-        await late!.AddAsync(Record("tea", "old"), Ct);
-        Assert.False(await late.CompleteAsync(1, Ct));
+        var late = await CheckpointWriter.BeginAsync(place.Connections.Checkpoints, head);
+        var later = await CheckpointWriter.BeginAsync(place.Connections.Checkpoints, head);
+        await later!.AddAsync(Record("tea", "new"));
+        Assert.True(await later.CompleteAsync(2));
+        await late!.AddAsync(Record("tea", "old"));
+        Assert.False(await late.CompleteAsync(1));
 
         var reader = new Reader();
         await log.ReadAsync(head, reader, Ct);

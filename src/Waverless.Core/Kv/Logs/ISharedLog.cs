@@ -130,7 +130,14 @@ internal sealed record LogHead(
     long Epoch,
     uint Incarnation,
     ulong Revision
-);
+)
+{
+    /// <summary>
+    /// Whether the log was restored from a backup and has not changed since. Later revisions than
+    /// <see cref="Revision"/> may then have been issued.
+    /// </summary>
+    public bool IsRestored { get; init; }
+}
 
 /// <summary>First entry of a partition's log.</summary>
 /// <param name="Incarnation">Identifies the history of the data. A restore starts a new one.</param>

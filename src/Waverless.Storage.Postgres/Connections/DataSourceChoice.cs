@@ -1,0 +1,88 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using Waverless.Hosting.Cluster;
+
+namespace Waverless.Storage.Postgres.Connections;
+
+/// <summary>Selects the connection pools of a node from its options and its host's services.</summary>
+internal static class DataSourceChoice
+{
+    /// <exception cref="ClusterSetupException">The options are missing, invalid or contradictory.</exception>
+    public static DataSources Choose(
+        PostgresOptions options,
+        IServiceProvider services,
+        ILogger logger
+    )
+    {
+        var settings = string.IsNullOrWhiteSpace(options.ConnectionString)
+            ? null
+            : ConnectionString.Parse(options.ConnectionString);
+        if (options.FindDataSource is { } find)
+        {
+            return settings is null && options.DataSourceCallback is null
+                ? DataSources.Share(find(services))
+                : throw new ClusterSetupException(
+                    "UsePostgres has a data source, and also "
+                        + (
+                            settings is null
+                                ? "ConfigureDataSource"
+                                : "'Waverless:Postgres:ConnectionString'"
+                        )
+                        + ", which would have no effect. Remove one of them."
+                );
+        }
+
+        if (settings is null)
+        {
+            return
+                options.DataSourceCallback is null
+                && services.GetService<NpgsqlDataSource>() is { } only
+                ? DataSources.Share(only)
+                : throw new ClusterSetupException(
+                    "'Waverless:Postgres:ConnectionString' is not set; expected a connection string, such "
+                        + "as 'Host=db;Username=app;Password=...;Database=app', or an NpgsqlDataSource "
+                        + "in the host's services."
+                );
+        }
+
+        return
+            options.DataSourceCallback is null
+            && FindEquivalent(settings, services, logger) is { } same
+            ? DataSources.Share(same)
+            : DataSources.Create(settings, options.DataSourceCallback);
+    }
+
+    /// <summary>Returns the host's data source if it has the given settings. Otherwise returns null.</summary>
+    private static NpgsqlDataSource? FindEquivalent(
+        NpgsqlConnectionStringBuilder settings,
+        IServiceProvider services,
+        ILogger logger
+    )
+    {
+        string? reason;
+        try
+        {
+            if (services.GetService<NpgsqlDataSource>() is not { } source)
+            {
+                return null;
+            }
+
+            reason = ConnectionString.AreEquivalent(settings, new(source.ConnectionString))
+                ? DataSources.WhyNotShared(source)
+                : "its connection string differs from the one that UsePostgres has";
+            if (reason is null)
+            {
+                return source;
+            }
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The message may quote a connection string with its password.
+            reason = $"creating it threw {e.GetType().Name}";
+        }
+
+        PostgresLogMessages.DataSourceNotUsed(logger, reason);
+        return null;
+    }
+}

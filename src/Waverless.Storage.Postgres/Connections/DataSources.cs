@@ -1,0 +1,170 @@
+using System.Transactions;
+using Npgsql;
+using Waverless.Hosting.Cluster;
+
+namespace Waverless.Storage.Postgres.Connections;
+
+/// <summary>
+/// The connection pools of a node: either two pools that the node creates, or the application's
+/// data source for both purposes.
+/// </summary>
+internal sealed class DataSources : IAsyncDisposable
+{
+    /// <summary>Smallest <c>Maximum Pool Size</c> of a data source that the node shares.</summary>
+    private const int SharedPoolSizeMin = 8;
+
+    /// <summary>Smallest pool in which the node can commit, renew its lease and load partitions.</summary>
+    private const int OwnPoolSizeMin = 4;
+
+    /// <summary>Number of connections for functions if <c>Maximum Pool Size</c> is not set.</summary>
+    private const int FunctionsMaxDefault = 32;
+
+    private readonly NpgsqlDataSource[] _owned;
+
+    private DataSources(NpgsqlDataSource node, NpgsqlDataSource functions, bool isShared)
+    {
+        _owned = isShared ? [] : [node, functions];
+        (Node, Functions) = (PrimaryOf(node), PrimaryOf(functions));
+        Settings = new NpgsqlConnectionStringBuilder(functions.ConnectionString);
+        var size = Settings.MaxPoolSize;
+        NodeShare = isShared
+            ? size / 2
+            : new NpgsqlConnectionStringBuilder(node.ConnectionString).MaxPoolSize;
+        FunctionsMax =
+            !Settings.ShouldSerialize("Maximum Pool Size") ? FunctionsMaxDefault
+            : isShared ? size - Math.Min(NodeShare, PostgresConnections.ConnectionsMax)
+            : size;
+    }
+
+    /// <summary>Pool for the node's own statements.</summary>
+    public NpgsqlDataSource Node { get; }
+
+    /// <summary>Pool for the SQL of functions.</summary>
+    public NpgsqlDataSource Functions { get; }
+
+    /// <summary>Settings of <see cref="Functions"/>.</summary>
+    public NpgsqlConnectionStringBuilder Settings { get; }
+
+    /// <summary>Number of connections of <see cref="Node"/> that are available to the node.</summary>
+    public int NodeShare { get; }
+
+    /// <summary>Maximum number of connections that functions use at the same time.</summary>
+    public int FunctionsMax { get; }
+
+    /// <summary>Creates the node's own pools.</summary>
+    /// <param name="settings">The user's settings.</param>
+    /// <param name="configure">Called for each pool. Null if there is no callback.</param>
+    /// <exception cref="ClusterSetupException">The settings contradict each other.</exception>
+    public static DataSources Create(
+        NpgsqlConnectionStringBuilder settings,
+        Action<NpgsqlDataSourceBuilder>? configure = null
+    ) =>
+        new(
+            Build(settings, configure, isOfNode: true),
+            Build(settings, configure, isOfNode: false),
+            false
+        );
+
+    /// <summary>Uses the application's data source, which the node does not dispose.</summary>
+    /// <exception cref="ClusterSetupException">The node cannot share the data source.</exception>
+    public static DataSources Share(NpgsqlDataSource source) =>
+        WhyNotShared(source) is { } reason
+            ? throw new ClusterSetupException($"The NpgsqlDataSource cannot be used: {reason}.")
+            : new(source, source, isShared: true);
+
+    /// <summary>Returns why the node cannot share a data source. Null if it can.</summary>
+    public static string? WhyNotShared(NpgsqlDataSource source) =>
+        new NpgsqlConnectionStringBuilder(source.ConnectionString) switch
+        {
+            { Multiplexing: true } => "it has 'Multiplexing=true'. Remove the setting",
+            { MaxPoolSize: < SharedPoolSizeMin and var size } =>
+                $"its 'Maximum Pool Size' is {size}; expected at least {SharedPoolSizeMin}, because "
+                    + "the node keeps some connections for its commits and its lease",
+            _ => null,
+        };
+
+    /// <summary>Opens a connection that does not join a <see cref="TransactionScope"/> of the caller.</summary>
+    /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
+    public static async ValueTask<NpgsqlConnection> OpenAsync(
+        NpgsqlDataSource source,
+        CancellationToken ct
+    )
+    {
+        using var scope = SuppressAmbientTransaction();
+        return await source.OpenConnectionAsync(ct).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="OpenAsync"/>
+    public static NpgsqlConnection Open(NpgsqlDataSource source)
+    {
+        using var scope = SuppressAmbientTransaction();
+        return source.OpenConnection();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var source in _owned)
+        {
+            await source.DisposeAsync();
+        }
+    }
+
+    private static TransactionScope? SuppressAmbientTransaction() =>
+        Transaction.Current is null
+            ? null
+            : new(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+
+    private static NpgsqlDataSource PrimaryOf(NpgsqlDataSource source) =>
+        source is NpgsqlMultiHostDataSource hosts
+            ? hosts.WithTargetSession(TargetSessionAttributes.Primary)
+            : source;
+
+    private static NpgsqlDataSource Build(
+        NpgsqlConnectionStringBuilder given,
+        Action<NpgsqlDataSourceBuilder>? configure,
+        bool isOfNode
+    )
+    {
+        var builder = new NpgsqlDataSourceBuilder(given.ConnectionString);
+        configure?.Invoke(builder);
+        var settings = builder.ConnectionStringBuilder;
+        void Default(string key, object value)
+        {
+            if (!settings.ShouldSerialize(key))
+            {
+                settings[key] = value;
+            }
+        }
+
+        Default("Application Name", "waverless");
+        Default("Timeout", 3);
+        Default("Host Recheck Seconds", 1);
+        if (settings.Host?.Contains('/', StringComparison.Ordinal) != true)
+        {
+            // Unix sockets do not support keepalives.
+            Default("TCP Keepalive", true);
+            Default("TCP Keepalive Time", 5);
+            Default("TCP Keepalive Interval", 1);
+        }
+
+        if (isOfNode)
+        {
+            // With the default of 8 KiB, loading a large partition needs many more system calls.
+            Default("Read Buffer Size", 256 * 1024);
+            settings.MaxPoolSize = Math.Max(settings.MaxPoolSize, OwnPoolSizeMin);
+            settings.MaxAutoPrepare = 0;
+        }
+
+        try
+        {
+            return builder.Build();
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw new ClusterSetupException(
+                $"The settings for PostgreSQL are invalid: {e.Message}",
+                e
+            );
+        }
+    }
+}
