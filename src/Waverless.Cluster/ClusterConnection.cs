@@ -9,6 +9,7 @@ using Waverless.Cluster.Membership;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Routing;
+using Waverless.Cluster.Updates;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -63,6 +64,7 @@ internal sealed class ClusterConnection : IClusterConnection
         var file = cluster.Nodes;
         PeerDirectory = new PeerDirectory(file.Select(node => node.Address));
         Homes = HomesOf(cluster);
+        Apps = cluster.Database is null ? null : new ClusterApps(Homes);
         Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self);
         var takeoverMax = cluster.Database is null
             ? TimeSpan.Zero
@@ -106,11 +108,13 @@ internal sealed class ClusterConnection : IClusterConnection
         Picker = new NodePicker(Homes, cluster.Scheduler, parts.Schedulers, () => View)
         {
             OwnWaitMs = () => warming.Gauge.WaitMs,
+            Apps = Apps,
         };
         var values = new EventValues(parts.Engine, Homes);
         Placer = new EventPlacer(Picker, Peers, _nodeLoss, values, time, bootId);
+        RemoteFunctions = Apps is null ? null : new RemoteFunctions(Apps, Placer);
         var exchanges = new RemoteExchanges(Peers, time);
-        Router = new CallRouter(Picker, calls, exchanges, new RetryBudget(time), time, spans)
+        Router = new CallRouter(Picker, calls, exchanges, new RetryBudget(time), gate, time, spans)
         {
             TakeoverTimeout = takeoverMax,
         };
@@ -144,6 +148,12 @@ internal sealed class ClusterConnection : IClusterConnection
 
     /// <summary>Runs events on other nodes, for partitions that this node owns.</summary>
     public EventPlacer Placer { get; }
+
+    /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
+    public ClusterApps? Apps { get; }
+
+    /// <inheritdoc/>
+    public IRemoteFunctions? RemoteFunctions { get; }
 
     /// <summary>Acquires locks on keys that other nodes own.</summary>
     public IRemoteLocks Locks { get; }
@@ -211,10 +221,14 @@ internal sealed class ClusterConnection : IClusterConnection
     public DeployedApp? FindDeployed(string app) => _catalog.Current.Apps.GetValueOrDefault(app);
 
     /// <summary>
-    /// Returns the version hash of an app on this node. Empty if the app is not deployed on this
-    /// node.
+    /// Returns the version of an app that the sender and the receiver of a commit must both run. Empty
+    /// if the app is not deployed on this node. Null if any version is accepted, because hosts that
+    /// share a database replace their own apps one at a time.
     /// </summary>
-    public string VersionOf(string app) => FindDeployed(app)?.Version.Hash ?? "";
+    public string? VersionOf(string app) =>
+        Apps?.IsUploaded(app) == false
+            ? null
+            : FindDeployed(app)?.Version.Package.ContractHash ?? "";
 
     private static PartitionOwners HomesOf(ClusterParts cluster)
     {

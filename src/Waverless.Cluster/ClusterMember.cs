@@ -12,6 +12,7 @@ using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Routing;
+using Waverless.Cluster.Updates;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -55,6 +56,7 @@ internal sealed class ClusterMember : IClusterMember
         DeadLetters = new ClusterDeadLetters(services.DeadLetters, connection);
         Serve();
         Leases = CreateLeases();
+        Leases?.Serve(_requests);
         Moves = CreateMoves();
         Moves?.Serve(_requests);
         if (connection.Parts.CreateDepot?.Invoke(services) is { } depot)
@@ -71,6 +73,7 @@ internal sealed class ClusterMember : IClusterMember
                 Restore = connection.Parts.Database?.Restore ?? 0,
             };
             Catalog = CreateCatalog(depot);
+            connection.Apps?.IsUploaded = Catalog.HasActive;
             Deployer = new ClusterDeployer(Catalog, PresentNodes, _time);
         }
 
@@ -126,6 +129,9 @@ internal sealed class ClusterMember : IClusterMember
     /// The reason why the node does not serve all of its data. Null if it serves all data.
     /// </summary>
     public DataAlert? DataAlert => DataAlert.Of(this);
+
+    /// <inheritdoc cref="ClusterConnection.Apps"/>
+    public ClusterApps? Apps => _connection.Apps;
 
     /// <inheritdoc cref="ClusterConnection.AvailableNodes"/>
     public IEnumerable<ClusterNode> AvailableNodes() => _connection.AvailableNodes();
@@ -287,6 +293,10 @@ internal sealed class ClusterMember : IClusterMember
                     Engine = _connection.Engine.Inner,
                     Owners = Homes,
                     PeerDirectory = _connection.PeerDirectory,
+                    Peers = Peers,
+                    Catalog = _services.Catalog,
+                    Apps = _connection.Apps!,
+                    AppChanged = _services.AppChanged,
                     Members = Members,
                     Events = _services.Handover,
                     Deadlines = _services.Deadlines,

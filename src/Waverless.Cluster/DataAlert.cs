@@ -11,6 +11,9 @@ internal sealed record DataAlert(string Code, string Text)
     /// </summary>
     public const string NodesAwaited = "nodes_awaited";
 
+    /// <summary>Code for a node that reaches the database of its cluster but not the other nodes.</summary>
+    public const string PeerUnreachable = "peer_unreachable";
+
     /// <summary>Code for a node that cannot reach the database of its cluster.</summary>
     public const string DatabaseUnreachable = "database_unreachable";
 

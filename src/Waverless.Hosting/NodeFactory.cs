@@ -96,6 +96,7 @@ internal static class NodeFactory
                     },
                     IdempotencyRetention = options.IdempotencyRetention,
                     JobRetention = options.JobRetention,
+                    MissingFunctionTimeout = options.MissingFunctionTimeout,
                     DrainTimeout = options.DrainTimeout,
                 },
             }

@@ -122,6 +122,20 @@ public sealed class WaverlessOptions
     /// <value>Default: 7 days. From 1 min to 366 days.</value>
     public TimeSpan JobRetention { get; set; } = TimeSpan.FromDays(7);
 
+    /// <summary>
+    /// Time for which events wait for a function that no running host has, before they become dead
+    /// letters. Applies only to hosts that use PostgreSQL (see docs/updates.md).
+    /// </summary>
+    /// <value>Default: 15 min. From 0 to 366 days.</value>
+    public TimeSpan MissingFunctionTimeout { get; set; } = TimeSpan.FromMinutes(15);
+
+    /// <summary>
+    /// Identifies the code of the host's .NET functions, for example by a commit id. The version of a
+    /// .NET app changes with this value and with the declarations of its functions.
+    /// </summary>
+    /// <value>Default: null, which derives the value from the program's assemblies.</value>
+    public string? CodeVersion { get; set; }
+
     /// <summary>Maximum number of threads for functions that run synchronously.</summary>
     /// <value>Default: 256. From 1 to 4,096.</value>
     public int GuestThreadsMax { get; set; } = 256;

@@ -82,6 +82,13 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, nameof(options.JobRetention), options.JobRetention, Range);
         }
 
+        var missing = options.MissingFunctionTimeout;
+        if (missing < TimeSpan.Zero || missing > KeyRetentionMax)
+        {
+            const string Range = "00:00:00 to 366.00:00:00";
+            Add(defects, nameof(options.MissingFunctionTimeout), missing, Range);
+        }
+
         if (!Enum.IsDefined(options.Durability))
         {
             Add(defects, nameof(options.Durability), options.Durability, "Process or Disk");

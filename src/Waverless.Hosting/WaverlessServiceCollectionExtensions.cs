@@ -283,7 +283,12 @@ public static class WaverlessServiceCollectionExtensions
             provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.Packages,
             provider.GetRequiredService<AppProblems>(),
             provider.GetRequiredService<ILogger<AppStartup>>()
-        ));
+        )
+        {
+            CodeVersion = provider
+                .GetRequiredService<IOptions<WaverlessOptions>>()
+                .Value.CodeVersion,
+        });
     }
 
     private static void AddRuntimes(IServiceCollection services)

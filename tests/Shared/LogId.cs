@@ -19,6 +19,7 @@ internal static class LogId
     public const int BatchFailed = 1109;
     public const int EventParked = 1110;
     public const int FunctionSuspended = 1111;
+    public const int FunctionAwaited = 1115;
     public const int FunctionOutput = 1200;
     public const int FunctionThrew = 1400;
     public const int FunctionAbandoned = 1401;
@@ -83,6 +84,8 @@ internal static class LogId
     public const int DatabaseServerChanged = 3510;
     public const int CommitsLost = 3511;
     public const int Evicted = 3519;
+    public const int PeerUnreachable = 3530;
+    public const int NotAdmitted = 3532;
     public const int UploadNotLoaded = 4002;
     public const int PackageFileFailed = 4003;
     public const int JoinsNotAccepted = 4008;

@@ -27,6 +27,10 @@ internal sealed class CallRequests(
         requests.OnStream(ClusterMessages.FetchResult, SendResultAsync);
     }
 
+    /// <summary>Returns the reason for refusing a call to an app that a node does not have.</summary>
+    public static string NotDeployed(string app, NodeId node) =>
+        $"'{app}' is not deployed on node {node} yet.";
+
     private async ValueTask<TransportReply> CallAsync(
         NodeId from,
         CallRequest wire,
@@ -37,10 +41,7 @@ internal sealed class CallRequests(
         var app = inService(wire.App);
         if (app is null)
         {
-            return PeerCodec.Refuse(
-                Refusal.Types.Code.NotReady,
-                $"'{wire.App}' is not deployed on node {self} yet."
-            );
+            return PeerCodec.Refuse(Refusal.Types.Code.NotReady, NotDeployed(wire.App, self));
         }
 
         if (!TryEnter(wire, app, out var version))
@@ -122,7 +123,7 @@ internal sealed class CallRequests(
             return true;
         }
 
-        if (app is null || app.Version.Hash != wire.Version || !app.TryEnter())
+        if (app is null || app.Version.Package.ContractHash != wire.Version || !app.TryEnter())
         {
             return false;
         }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Cluster.Exchanges;
 using Waverless.Cluster.Routing;
+using Waverless.Cluster.Updates;
 using Waverless.Invocations;
 
 namespace Waverless.Cluster.Calls;
@@ -17,6 +18,7 @@ internal sealed class CallRouter(
     RemoteCalls remote,
     RemoteExchanges exchanges,
     RetryBudget budget,
+    RoutingGate gate,
     TimeProvider time,
     InvocationSpans spans
 ) : ICallRouter
@@ -42,7 +44,9 @@ internal sealed class CallRouter(
             // Nodes that disagree about the owner could forward a call forever. After too many hops,
             // run the call here instead. Any node can access the partition's keys.
             var isHere = leader == picker.Self || route.Hops > CallLimits.HopsMax;
-            return isHere ? CallPlace.Local : CallPlace.On(leader);
+            return isHere && picker.Apps?.IsInHandover(home) != true
+                ? CallPlace.Local
+                : CallPlace.On(leader);
         }
 
         var choice = picker.Allowed(function);
@@ -71,6 +75,7 @@ internal sealed class CallRouter(
         var trace = request.Trace ?? Activity.Current?.Context ?? default;
         if (
             place.Node is not { } node
+            || node == picker.Self
             || spans.BeginRemote(function.Address, node, trace) is not { } span
         )
         {
@@ -96,6 +101,16 @@ internal sealed class CallRouter(
         var began = time.GetTimestamp();
         var reach = new ReachBudget(time);
         budget.RecordCall();
+        var apps = picker.Apps?.IsUploaded(function.Address.App) == false ? picker.Apps : null;
+        if (apps is not null && caller is { } nested)
+        {
+            // The hosts of a rolling update run different versions, and a function that uses SQL can
+            // commit only on the owner. The called function therefore runs in the owner's version.
+            caller = nested with
+            {
+                App = null,
+            };
+        }
 
         // Result of an earlier attempt that failed but may have started the function. If no later
         // attempt starts the function, the caller receives this result.
@@ -113,6 +128,21 @@ internal sealed class CallRouter(
                                 place.RejectionReason!
                             )
                     );
+            }
+
+            if (node == picker.Self || apps?.Lacks(node, function.Address) == true)
+            {
+                if (await WaitForOwnerAsync(node, function, request, began, ct) is { } end)
+                {
+                    return new ForwardedCall(
+                        end.Result is null ? null : doubt ?? end.Result,
+                        doubt
+                    );
+                }
+
+                place = PlaceOf(function, CallRoute.Of(request));
+                attempt--;
+                continue;
             }
 
             // All attempts share the timeout of the request.
@@ -135,9 +165,21 @@ internal sealed class CallRouter(
                     trace,
                     ct
                 );
-            if (outcome.Failure == CallFailure.OtherVersion)
+            if (
+                outcome.Failure == CallFailure.OtherVersion
+                || (
+                    apps is not null
+                    && request is { Payload.Reader: null, Exchange: null }
+                    && MixedVersionCalls.IsMissing(outcome, function.Address, node)
+                )
+            )
             {
                 return new ForwardedCall(null, doubt);
+            }
+
+            if (picker.Apps is not null && MixedVersionCalls.IsStopping(outcome, function.Address))
+            {
+                outcome = outcome with { Failure = CallFailure.NotBegun };
             }
 
             if (
@@ -149,11 +191,7 @@ internal sealed class CallRouter(
             {
                 // If a partition's owner has failed, another node takes over within a few seconds.
                 // Wait and then retry.
-                try
-                {
-                    await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, time, ct);
-                }
-                catch (OperationCanceledException)
+                if (!await TryPauseAsync(OwnerRequestLimits.TakeoverRetryDelay, ct))
                 {
                     return new ForwardedCall(doubt ?? outcome.Result);
                 }
@@ -185,17 +223,72 @@ internal sealed class CallRouter(
             place = retry.SelectNext(node, PlaceOf(function, retry.Route));
             if (place.Node == node)
             {
-                try
-                {
-                    await Task.Delay(pause, time, ct);
-                }
-                catch (OperationCanceledException)
+                if (!await TryPauseAsync(pause, ct))
                 {
                     return result;
                 }
 
                 pause *= 2;
             }
+        }
+    }
+
+    /// <summary>
+    /// Waits while the call's partition leaves this node, or is about to leave an owner that lacks the
+    /// function. Returns null if the call must be placed again.
+    /// </summary>
+    private async ValueTask<ForwardedCall?> WaitForOwnerAsync(
+        NodeId owner,
+        DeployedFunction function,
+        InvocationRequest request,
+        long began,
+        CancellationToken ct
+    )
+    {
+        var home = AttemptFactory.HomeOf(function, request.PartitionKey);
+        try
+        {
+            if (owner == picker.Self)
+            {
+                return await gate.TryEnterAsync(home, ct)
+                    ? null
+                    : new ForwardedCall(
+                        InvocationResult.Fail(
+                            InvocationStatus.Unavailable,
+                            gate.GetClosedReason(home)
+                        )
+                    );
+            }
+
+            if (
+                !picker.Apps!.IsMovingTo(function.Address, home)
+                || time.GetElapsedTime(began) >= Min(TakeoverTimeout, request.Timeout / 2)
+            )
+            {
+                // Run the function here. Its reads and commits are sent to the owner.
+                return new ForwardedCall(null);
+            }
+
+            await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, time, ct);
+            return null;
+        }
+        catch (OperationCanceledException)
+        {
+            return new ForwardedCall(CallRejection.Cancelled(function.Address));
+        }
+    }
+
+    /// <summary>Waits before the next attempt. Returns false if the caller has disconnected.</summary>
+    private async ValueTask<bool> TryPauseAsync(TimeSpan pause, CancellationToken ct)
+    {
+        try
+        {
+            await Task.Delay(pause, time, ct);
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
         }
     }
 

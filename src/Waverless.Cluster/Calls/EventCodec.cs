@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Waverless.Apps;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -114,5 +115,56 @@ internal static class EventCodec
             Head = head,
         };
         return new FunctionOutcome(result, wire.Ended, wire.Conflict);
+    }
+
+    /// <summary>Encodes the settings that apply to a failure of a function.</summary>
+    public static FailureRule RuleOf(FunctionManifest function, InvocationStatus failure)
+    {
+        var rule = function.Retry.Of(ErrorClasses.Of(failure));
+        var wire = new FailureRule { Parks = function.OnPoison == PoisonPolicy.Park };
+        if (rule.Attempts is { } attempts)
+        {
+            wire.Attempts = attempts;
+        }
+
+        if (rule.First is { } first)
+        {
+            wire.FirstMs = (long)first.TotalMilliseconds;
+        }
+
+        if (rule.Longest is { } longest)
+        {
+            wire.LongestMs = (long)longest.TotalMilliseconds;
+        }
+
+        if (rule.Jitter is { } jitter)
+        {
+            wire.Jitter = (uint)jitter;
+        }
+
+        return wire;
+    }
+
+    /// <summary>Decodes the settings that apply to the failure in a reply.</summary>
+    public static EventTarget TargetOf(FunctionAddress function, RunReply reply)
+    {
+        if (reply.Rule is not { } wire)
+        {
+            return new EventTarget(function, FunctionRetry.Default, default);
+        }
+
+        var rule = new RetryRule
+        {
+            Attempts = wire.HasAttempts ? wire.Attempts : null,
+            First = wire.HasFirstMs ? TimeSpan.FromMilliseconds(wire.FirstMs) : null,
+            Longest = wire.HasLongestMs ? TimeSpan.FromMilliseconds(wire.LongestMs) : null,
+            Jitter = wire.HasJitter ? (RetryJitter)wire.Jitter : null,
+        };
+        var error = ErrorClasses.Of((InvocationStatus)reply.Status);
+        return new EventTarget(
+            function,
+            new FunctionRetry { On = FunctionRetry.Default.On.Add(error, rule) },
+            wire.Parks ? PoisonPolicy.Park : default
+        );
     }
 }

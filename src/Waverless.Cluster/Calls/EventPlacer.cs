@@ -77,7 +77,7 @@ internal sealed class EventPlacer(
         {
             pending.MayHaveDuplicate = true;
             request.Value = await values.ReadAsync(function, home, pending, ct);
-            var answer = await RequestAsync(node, function, request, ct);
+            var answer = await RequestAsync(node, function.Manifest.Limits.Timeout, request, ct);
             if (answer.Reply is { } reply)
             {
                 EventValues.RecordUsage(function, reply);
@@ -107,15 +107,20 @@ internal sealed class EventPlacer(
             );
     }
 
-    private async ValueTask<PeerResponse<RunReply>> RequestAsync(
+    /// <summary>Asks one node to run an event. The result has no reply if the node did not run it.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="functionTimeout">Timeout of the event's function.</param>
+    /// <param name="request">The event.</param>
+    /// <param name="ct">Cancels the run.</param>
+    public async ValueTask<PeerResponse<RunReply>> RequestAsync(
         NodeId node,
-        DeployedFunction function,
+        TimeSpan functionTimeout,
         RunRequest request,
         CancellationToken ct
     )
     {
         request.Run = Interlocked.Increment(ref _lastRun);
-        var timeout = function.Manifest.Limits.Timeout + CallLimits.EventGrace;
+        var timeout = functionTimeout + CallLimits.EventGrace;
         using var absence = nodeLoss.Watch(node, ct);
         try
         {

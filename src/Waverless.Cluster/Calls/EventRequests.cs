@@ -166,6 +166,11 @@ internal sealed class EventRequests(
                 },
                 pending.Job is not null
             );
+            if (!result.IsCompleted)
+            {
+                reply.Rule = EventCodec.RuleOf(function.Manifest, result.Status);
+            }
+
             if (value is not null)
             {
                 reply.ValueRead = value.WasRead;

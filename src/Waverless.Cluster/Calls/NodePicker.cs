@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Cluster.Placement;
+using Waverless.Cluster.Updates;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scheduling;
@@ -31,6 +32,9 @@ internal sealed class NodePicker(
     /// </summary>
     public Func<float> OwnWaitMs { get; init; } = static () => 0;
 
+    /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
+    public ClusterApps? Apps { get; init; }
+
     public NodeId Self => homes.Self;
 
     public PartitionOwners Homes => homes;
@@ -38,7 +42,8 @@ internal sealed class NodePicker(
     /// <summary>
     /// Returns the nodes that a function may run on, or the reason why there are none.
     /// </summary>
-    public AffinityChoice Allowed(DeployedFunction function) => function.Affinity.Apply(cluster());
+    public AffinityChoice Allowed(DeployedFunction function) =>
+        function.Affinity.Apply(Apps?.Roster?.Narrow(cluster(), function) ?? cluster());
 
     /// <summary>Selects one of the allowed nodes. There must be at least one.</summary>
     /// <param name="function">The function to run.</param>

@@ -65,6 +65,9 @@ internal sealed class ClusterCatalog(
     public bool MayBePending(string app) =>
         !_isCurrent || (_active.TryGetValue(app, out var hash) && hash != depot.ActiveHash(app));
 
+    /// <summary>Returns whether a version of an app was deployed to the cluster.</summary>
+    public bool HasActive(string app) => _active.ContainsKey(app);
+
     /// <summary>
     /// Returns the number of the latest deployment of an app that this node has seen, or 0 if there
     /// is none.

@@ -77,6 +77,20 @@ internal static partial class LeaseLog
     )]
     public static partial void LeaveFailed(ILogger logger, string reason);
 
+    [LoggerMessage(
+        3530,
+        LogLevel.Warning,
+        "Node {Node} is running, but there is no connection between it and this node. No partitions "
+            + "move between them. {Reason}"
+    )]
+    public static partial void PeerUnreachable(ILogger logger, NodeAddress node, string reason);
+
+    [LoggerMessage(3531, LogLevel.Information, "Node {Node} is reachable again.")]
+    public static partial void PeerReachable(ILogger logger, NodeAddress node);
+
+    [LoggerMessage(3532, LogLevel.Error, "The node is not ready. {Reason}")]
+    public static partial void NotAdmitted(ILogger logger, string reason);
+
     [LoggerMessage(3510, LogLevel.Warning, "The primary database server has restarted or changed.")]
     public static partial void ServerChanged(ILogger logger);
 

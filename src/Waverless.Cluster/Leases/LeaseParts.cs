@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
+using Waverless.Cluster.Updates;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -21,6 +23,17 @@ internal sealed record LeaseParts
     public required PartitionOwners Owners { get; init; }
 
     public required PeerDirectory PeerDirectory { get; init; }
+
+    public required PeerClient Peers { get; init; }
+
+    /// <summary>The apps of this node.</summary>
+    public required AppCatalog Catalog { get; init; }
+
+    /// <summary>The apps of all nodes.</summary>
+    public required ClusterApps Apps { get; init; }
+
+    /// <inheritdoc cref="Nodes.NodeServices.AppChanged"/>
+    public required Action<string> AppChanged { get; init; }
 
     public required SwimMembership Members { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Cluster.Moves;
+using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Concurrency;
 using Waverless.Kv;
@@ -36,6 +37,8 @@ internal sealed class ShardLeases
     private readonly LostNodes _lost = new();
     private readonly ShardLoader _loader;
     private readonly ShardRelease _release;
+    private readonly PeerProbes _probes;
+    private readonly ShardPlacement _placement;
     private readonly TaskCompletionSource _started = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -54,6 +57,8 @@ internal sealed class ShardLeases
         _database = parts.Database;
         _owners = parts.Owners;
         _owners.DefersNewShards = true;
+        _probes = new PeerProbes(parts, Wake);
+        _placement = new ShardPlacement(parts, _probes);
         _release = new ShardRelease(parts);
         _loader = new ShardLoader(parts, _release.IsReleasing);
         _database.PartitionLost += OnLost;
@@ -64,7 +69,7 @@ internal sealed class ShardLeases
     /// </summary>
     public DataAlert? Alert =>
         _database.Lease.IsValid
-            ? null
+            ? _placement.Admission.Alert
             : new DataAlert(
                 DataAlert.DatabaseUnreachable,
                 "The node has been unable to reach the database for "
@@ -89,6 +94,9 @@ internal sealed class ShardLeases
         }
     }
 
+    /// <summary>Registers the handlers for the requests of other nodes.</summary>
+    public void Serve(PeerRequests requests) => _probes.Serve(requests);
+
     /// <summary>Registers the node, and waits until it can serve the shards that it owns.</summary>
     public async Task StartAsync()
     {
@@ -111,13 +119,11 @@ internal sealed class ShardLeases
         _isLeaving = _release.IsLeaving = true;
         try
         {
-            if (
-                Eviction is null
-                && _view is { } view
-                && Candidates(view).ToList() is { Count: > 0 } others
-            )
+            if (Eviction is null && _view is { } view && _placement.PlanWithoutSelf() is { } plan)
             {
-                await _release.ReleaseAsync(view, new ShardPlan(others), int.MaxValue);
+                // Otherwise, the other nodes would give the shards back to this node.
+                await _database.Registry.BeginLeaveAsync(_owners.Self, CancellationToken.None);
+                await _release.ReleaseAsync(view, plan, int.MaxValue);
             }
 
             await _database.Registry.LeaveAsync(CancellationToken.None);
@@ -200,7 +206,11 @@ internal sealed class ShardLeases
     {
         var lease = _database.Lease;
         var sent = lease.Now;
-        var view = await _database.Registry.RenewAsync(_parts.IsReady, default, _parts.Stopping);
+        var view = await _database.Registry.RenewAsync(
+            _placement.IsReady,
+            _placement.Describe(),
+            _parts.Stopping
+        );
         var received = lease.Now;
         if (_renewed is { } last && received - last > NodeLease.Validity)
         {
@@ -217,18 +227,27 @@ internal sealed class ShardLeases
         // node no longer owns.
         lease.Extend(sent);
         var lost = _lost.Find(view.Nodes, sent, received);
+        if (_placement.Apply(view, node => _lost.TimeSinceRenewal(node) < SuspectTimeout))
+        {
+            Wake();
+        }
+
         await ReassignAsync(view, lost);
         await CheckServerAsync(view);
         _loader.Signal();
-        if (_loader.IsDone && view.Shards.All(shard => shard.Node.Value != 0))
+        if (
+            _loader.IsDone
+            && _placement.Admission.IsDecided
+            && view.Shards.All(shard => shard.Node.Value != 0)
+        )
         {
             _loader.Started();
             _started.TrySetResult();
         }
 
-        if (_parts.IsReady && Candidates(view).ToList() is { Count: > 0 } nodes)
+        if (_placement.ReleasePlan is { } plan)
         {
-            _release.Start(view, new ShardPlan(nodes));
+            _release.Start(view, plan);
         }
     }
 
@@ -265,16 +284,6 @@ internal sealed class ShardLeases
         _release.MarkReleased(view);
     }
 
-    /// <summary>Returns the nodes that may receive shards.</summary>
-    private IEnumerable<ClusterNode> Candidates(RegistryView view) =>
-        view
-            .Nodes.Where(node =>
-                node.IsReady
-                && _lost.TimeSinceRenewal(node.Id) < SuspectTimeout
-                && !(_isLeaving && node.Id == _owners.Self)
-            )
-            .Select(node => node.Node);
-
     /// <summary>
     /// Assigns shards without an owner, and the shards of lost nodes, to the other nodes.
     /// </summary>
@@ -286,16 +295,11 @@ internal sealed class ShardLeases
             return;
         }
 
-        var gone = lost.Select(node => node.Id).ToHashSet();
-        var nodes = Candidates(view).Where(node => !gone.Contains(node.Id)).ToList();
-        if (nodes.Count == 0)
+        if (_placement.TakeoverPlan() is not { } plan)
         {
-            // No node is ready, for example because the whole cluster is starting. This node
-            // temporarily takes all shards that need an owner.
-            nodes = [view.Nodes.First(node => node.Id == _owners.Self).Node];
+            return;
         }
 
-        var plan = new ShardPlan(nodes);
         foreach (var node in lost)
         {
             LeaseLog.Removing(_parts.Logger, node.Node.Address, NodeLease.LossDelay);

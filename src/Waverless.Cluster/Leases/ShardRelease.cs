@@ -175,7 +175,12 @@ internal sealed class ShardRelease(LeaseParts parts)
     private List<ShardChange> ChangesOf(RegistryView view, ShardPlan plan, int max)
     {
         var changes = new List<ShardChange>();
-        for (var shard = 0; shard < view.Shards.Length && changes.Count < max; shard++)
+
+        // Move the shards of known apps first, so that their new functions are available soon.
+        var shards = Enumerable
+            .Range(0, view.Shards.Length)
+            .OrderBy(shard => plan.AppsOf(shard).Count == 0);
+        foreach (var shard in shards.TakeWhile(_ => changes.Count < max))
         {
             var (owner, epoch) = view.Shards[shard];
             if (

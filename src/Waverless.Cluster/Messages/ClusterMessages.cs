@@ -109,6 +109,9 @@ internal static class ClusterMessages
     /// <summary>Lists, replays or drops dead letters of the receiver.</summary>
     public const ushort DeadLetters = 57;
 
+    /// <summary>Checks the connection between two nodes that share a database.</summary>
+    public const ushort Reach = 58;
+
     // 64 to 79 are reserved for moves of partitions.
 
     /// <summary>Asks the receiver to move shards to another node.</summary>

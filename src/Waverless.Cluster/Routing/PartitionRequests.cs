@@ -15,7 +15,7 @@ internal sealed class PartitionRequests(
     CommitPipeline commits,
     IStorageEngine engine,
     PartitionOwners homes,
-    Func<string, string> versionOf,
+    Func<string, string?> versionOf,
     TimeProvider time,
     ulong bootId,
     Task ready
@@ -195,7 +195,7 @@ internal sealed class PartitionRequests(
     private Refusal? VersionRefusal(CommitRequest request)
     {
         var here = request.Version.Length == 0 ? "" : versionOf(request.Target.App);
-        return here == request.Version
+        return here is null || here == request.Version
             ? null
             : new Refusal
             {

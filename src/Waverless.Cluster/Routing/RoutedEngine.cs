@@ -17,7 +17,7 @@ internal sealed class RoutedEngine(
     RemotePartitions remote,
     RoutingGate gate,
     ClusterSecret secret,
-    Func<string, string> versionOf,
+    Func<string, string?> versionOf,
     CommandIds? ids = null
 ) : IStorageEngine, ITokenSecret, ISharedTokenSecret, IDeferredWork, IEarlyEvents
 {
@@ -345,8 +345,8 @@ internal sealed class RoutedEngine(
     )
     {
         // This node's version of the app determines which functions a write triggers. The node that
-        // owns the partition must therefore run the same version.
-        var version = commit.MutationCount > 0 ? versionOf(p.App) : "";
+        // owns the partition must therefore run the same version, unless versionOf returns null.
+        var version = commit.MutationCount > 0 ? versionOf(p.App) ?? "" : "";
         var doubt = first.Status == CommitStatus.Unknown ? first : default(CommitResult?);
         var began = gate.Time.GetTimestamp();
         for (var tries = 0; ; tries++)

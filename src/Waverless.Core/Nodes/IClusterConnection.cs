@@ -19,6 +19,11 @@ internal interface IClusterConnection : IDisposable
     /// <summary>Selects the node for an event and runs events on other nodes.</summary>
     IEventPlacer Placer { get; }
 
+    /// <summary>
+    /// The functions that only other nodes have. Null unless the cluster shares a database.
+    /// </summary>
+    IRemoteFunctions? RemoteFunctions { get; }
+
     /// <summary>Selects the node for a call and runs calls on other nodes.</summary>
     ICallRouter Router { get; }
 

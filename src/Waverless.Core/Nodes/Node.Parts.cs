@@ -81,6 +81,8 @@ internal sealed partial class Node
             Metrics = new EventMetrics(_parts.Meters, _parts.Labels),
             Jobs = _jobRecords,
             Logger = logger,
+            Remote = Connection?.RemoteFunctions,
+            Awaited = new AwaitedFunctions(settings.MissingFunctionTimeout, _parts.Time, logger),
             IsLocal = IsLocal,
             Stopping = _stopping.Token,
         };
@@ -97,11 +99,19 @@ internal sealed partial class Node
             Backlog = Backlog,
             Events = Events,
             Records = events.Records,
+            Remote = events.Remote,
             Tasks = _tasks,
             Time = _parts.Time,
             AlarmTime = _parts.AlarmTime ?? _parts.Time,
             Logger = _parts.Loggers.CreateLogger("Waverless.Timers"),
         };
+
+    /// <summary>Called when the functions of an app or the owner of its data have changed.</summary>
+    private void OnAppChanged(string app)
+    {
+        _timers.OnDeployed(app);
+        CheckMissing();
+    }
 
     private AppDeployer CreateDeployer() =>
         new(
@@ -117,8 +127,7 @@ internal sealed partial class Node
             _parts.Loggers.CreateLogger<AppDeployer>(),
             app =>
             {
-                _timers.OnDeployed(app);
-                CheckMissing();
+                OnAppChanged(app);
 
                 // Resume the app's suspended functions, because the new version may have fixed
                 // their failures.

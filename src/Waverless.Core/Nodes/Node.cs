@@ -207,6 +207,7 @@ internal sealed partial class Node : IAsyncDisposable
                 Locks = Locks,
                 DeadLetters = OwnDeadLetters,
                 PartitionArrived = OnPartitionArrived,
+                AppChanged = OnAppChanged,
                 Deployer = Deployer,
                 Triggers = Triggers,
                 Readiness = Readiness,
@@ -478,8 +479,7 @@ internal sealed partial class Node : IAsyncDisposable
     private void OnPartitionArrived(PartitionId partition)
     {
         _collector.OnPartitionArrived(partition);
-        _timers.OnDeployed(partition.App);
-        CheckMissing();
+        OnAppChanged(partition.App);
     }
 
     private void CheckMissing()

@@ -50,6 +50,11 @@ internal sealed record NodeServices
     /// <summary>Called when this node has become the owner of a partition.</summary>
     public required Action<PartitionId> PartitionArrived { get; init; }
 
+    /// <summary>
+    /// Called when an app has changed on other nodes, or when its timers have a new owner.
+    /// </summary>
+    public required Action<string> AppChanged { get; init; }
+
     public required AppDeployer Deployer { get; init; }
 
     /// <summary>Pauses and resumes the triggers of this node.</summary>

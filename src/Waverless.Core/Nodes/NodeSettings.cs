@@ -41,6 +41,12 @@ internal sealed record NodeSettings
     public TimeSpan JobRetention { get; init; } = JobLimits.DefaultRetention;
 
     /// <summary>
+    /// Time for which events wait for a function that no node has. Applies only to a cluster that
+    /// shares a database.
+    /// </summary>
+    public TimeSpan MissingFunctionTimeout { get; init; } = TimeSpan.FromMinutes(15);
+
+    /// <summary>
     /// Maximum time that a stopping node waits for cancelled functions before it closes the store.
     /// </summary>
     public TimeSpan CancelTimeout { get; init; } = TimeSpan.FromSeconds(5);

@@ -20,6 +20,9 @@ internal sealed record DeadlineParts
     /// <summary>Updates the stored events.</summary>
     public required EventRecords Records { get; init; }
 
+    /// <inheritdoc cref="EventParts.Remote"/>
+    public IRemoteFunctions? Remote { get; init; }
+
     public required BackgroundTasks Tasks { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -42,10 +42,19 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public void Fire(byte[] key, ulong number, TimerRecord timer, in ExpiringKey alarm)
     {
-        if (!parts.Catalog.Current.TryFind(partition.App, timer.Function, out var function))
+        var catalog = parts.Catalog.Current;
+        if (
+            !catalog.TryFind(partition.App, timer.Function, out var function)
+            && parts.Remote?.Exists(new FunctionAddress(partition.App, timer.Function)) != true
+        )
         {
-            // The timer stays suspended, without an alarm, until its function is deployed.
-            Log.TimerRests(parts.Logger, partition, TimerKeys.NameOf(key), timer.Function);
+            // The timer stays suspended, without an alarm, until its function is deployed. A timer
+            // that an earlier version of the app declared is about to be deleted.
+            if (!TimerKeys.IsDeclared(key) || !catalog.Apps.ContainsKey(partition.App))
+            {
+                Log.TimerRests(parts.Logger, partition, TimerKeys.NameOf(key), timer.Function);
+            }
+
             Suspend(key, number, alarm);
             return;
         }
@@ -58,7 +67,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         }
 
         // The event uses the function's current name, even if the timer refers to a former name.
-        _function = function.Address.Function;
+        _function = function?.Address.Function ?? timer.Function;
         Commit.RequireRevision(key, number, KeyArea.System);
         RemoveAlarm(alarm);
         var policy = timer.When.Misfire;

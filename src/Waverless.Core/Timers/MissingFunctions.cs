@@ -65,9 +65,15 @@ internal sealed class MissingFunctions(DeadlineParts parts)
             found.UnionWith(names.Select(name => new FunctionAddress(partition.App, name)));
         }
 
+        // The declared timers of a deployed app are skipped, because TimerSetup deletes those
+        // without a function.
+        var isDeployed = parts.Catalog.Current.Apps.ContainsKey(partition.App);
         await foreach (var entry in TimerScan.ReadAsync(parts.Engine, partition, "timer/"))
         {
-            if (TimerRecord.Decode(entry.Value.Span) is { } timer)
+            if (
+                !(isDeployed && TimerKeys.IsDeclared(entry.Key.Span))
+                && TimerRecord.Decode(entry.Value.Span) is { } timer
+            )
             {
                 found.Add(new FunctionAddress(partition.App, timer.Function));
             }
@@ -78,5 +84,6 @@ internal sealed class MissingFunctions(DeadlineParts parts)
     }
 
     private bool IsMissing(FunctionAddress function) =>
-        !parts.Catalog.Current.TryFind(function.App, function.Function, out _);
+        !parts.Catalog.Current.TryFind(function.App, function.Function, out _)
+        && parts.Remote?.Exists(function) != true;
 }

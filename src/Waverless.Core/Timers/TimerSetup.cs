@@ -68,12 +68,15 @@ internal sealed class TimerSetup(DeadlineParts parts)
         await _gate.EnterAsync(CancellationToken.None);
         try
         {
-            if (!parts.Catalog.Current.Apps.TryGetValue(app, out var deployed))
+            if (
+                !parts.Catalog.Current.Apps.TryGetValue(app, out var deployed)
+                && parts.Remote is null
+            )
             {
                 return true;
             }
 
-            var done = await DeclareAsync(deployed.Manifest);
+            var done = deployed is null || await DeclareAsync(deployed.Manifest);
             foreach (var partition in Partitions(app))
             {
                 done &= await ResumeAsync(partition);
@@ -108,12 +111,13 @@ internal sealed class TimerSetup(DeadlineParts parts)
     private async ValueTask<bool> DeclareAsync(AppManifest manifest)
     {
         var home = new PartitionId(manifest.Name, 0);
-        if (!parts.IsLocal(home))
+        var isLocal = parts.IsLocal(home);
+        if (!isLocal && parts.Remote?.DeclaresTimersOf(manifest.Name) != true)
         {
             return true;
         }
 
-        if (!parts.IsServed(home))
+        if (isLocal && !parts.IsServed(home))
         {
             // The app's partition is not available yet, so set up the timers later. Do not wait here:
             // an outage of the cluster's metadata would then keep the node from starting.

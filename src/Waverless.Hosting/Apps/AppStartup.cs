@@ -21,6 +21,9 @@ internal sealed class AppStartup(
 {
     private readonly Dictionary<string, AppPackage> _builtIn = new(StringComparer.Ordinal);
 
+    /// <inheritdoc cref="WaverlessOptions.CodeVersion"/>
+    public string? CodeVersion { get; init; }
+
     /// <summary>Root folder of the node's files.</summary>
     public string DataFolder => folders.Root;
 
@@ -133,6 +136,9 @@ internal sealed class AppStartup(
         var paths = sources.Paths.Select(path => Path.GetFullPath(path, contentRoot)).Distinct();
         var packages = ManagedApps
             .ToPackages(sources.Functions, sources.Shares)
+            .Select(package =>
+                package.WithCode(CodeVersion is { Length: > 0 } set ? set : ProgramVersion.Current)
+            )
             .Concat(paths.SelectMany(FindIn));
         foreach (var package in packages)
         {

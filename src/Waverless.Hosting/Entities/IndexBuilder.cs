@@ -2,10 +2,12 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Entities;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Nodes;
 
 namespace Waverless.Hosting.Entities;
 
@@ -23,6 +25,8 @@ internal sealed class IndexBuilder<T>(
 {
     private const int EntitiesPerMessage = 100_000;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HandoverDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan OwnerPollInterval = TimeSpan.FromMilliseconds(250);
 
     private IndexBuild<T>? _build;
     private long _reported;
@@ -32,6 +36,21 @@ internal sealed class IndexBuilder<T>(
         var store = services.GetRequiredKeyedService<IKvStore>(app);
         var health = services.GetRequiredService<BackgroundHealth>();
         var subject = $"{typeof(T).Name} in app '{app}'";
+        var apps = services.GetRequiredService<Node>().Cluster?.Apps;
+
+        // During a rolling update, the app's functions run on the owner. An owner with the old code
+        // cannot read converted entities, and its writes would invalidate a new index.
+        if (apps?.IsOwnedByOtherVersion(app) == true)
+        {
+            while (apps.IsOwnedByOtherVersion(app))
+            {
+                await Task.Delay(OwnerPollInterval, time, stoppingToken);
+            }
+
+            // Calls that have started on the former owner may still be running.
+            await Task.Delay(HandoverDelay, time, stoppingToken);
+        }
+
         while (true)
         {
             try

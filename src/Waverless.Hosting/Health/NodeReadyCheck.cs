@@ -36,6 +36,14 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
                         + "dead letters of their apps have reached the size limit. Replay or "
                         + "drop some dead letters."
                 )
+            : node.Events.Awaited.Functions is { Count: > 0 } awaited
+                ? HealthCheckResult.Degraded(
+                    "Events are waiting for functions that no running host has: "
+                        + $"{string.Join(", ", awaited.Take(NamedMax))}. They become dead letters "
+                        + $"after {node.Events.Awaited.Timeout} ('Waverless:MissingFunctionTimeout')."
+                )
+            : node.Cluster?.Apps?.FindSharedShard() is { } shared
+                ? HealthCheckResult.Degraded(shared)
             : node.Missing.Functions is { Count: > 0 } gone
                 ? HealthCheckResult.Degraded(
                     "Timers or events are waiting for functions that do not exist: "

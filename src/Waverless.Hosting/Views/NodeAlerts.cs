@@ -85,7 +85,8 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
             };
         }
 
-        foreach (var function in node.Missing.Functions.Take(FailingMax))
+        var missing = node.Missing.Functions.Union(node.Events.Awaited.Functions);
+        foreach (var function in missing.Take(FailingMax))
         {
             yield return new Alert(
                 false,
@@ -173,6 +174,11 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
         if (node.Cluster?.DataAlert is { } concern)
         {
             yield return OfNode(true, concern.Code, concern.Text);
+        }
+
+        if (node.Cluster?.Apps?.FindSharedShard() is { } shared)
+        {
+            yield return OfNode(false, "shard_shared", shared);
         }
 
         if (node.Cluster?.Moves?.Copies.Kept.Count is > 0 and var copies)

@@ -29,7 +29,8 @@ internal sealed class ScriptedRuntime : IFunctionRuntime
     public AppVersion Version(TestApp app)
     {
         _apps[app.Name] = app;
-        return new AppVersion(AppPackage.Create(app.Manifest), null);
+        var package = AppPackage.Create(app.Manifest);
+        return new AppVersion(app.Code is { } code ? package.WithCode(code) : package, null);
     }
 
     public bool Recognizes(AppPackage package) => _apps.ContainsKey(package.Manifest.Name);

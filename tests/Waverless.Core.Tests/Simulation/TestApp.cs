@@ -16,6 +16,9 @@ internal sealed class TestApp(string name)
 
     public Dictionary<string, Script> Scripts { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Version of the code. Null if only the manifest identifies the app's version.</summary>
+    public string? Code { get; set; }
+
     public int Partitions { get; set; } = 1;
 
     /// <summary>Value of <c>scheduler</c> in the manifest.</summary>

@@ -1,5 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
 using Waverless.Apps.Packaging;
 
 namespace Waverless.Apps;
@@ -7,7 +9,10 @@ namespace Waverless.Apps;
 /// <summary>The content of an app: its manifest and files. Immutable.</summary>
 /// <param name="Manifest">The app's manifest.</param>
 /// <param name="Files">File contents by relative path with forward slashes.</param>
-/// <param name="ContentHash">SHA-256 hash of the manifest and files, in lower-case hex.</param>
+/// <param name="ContentHash">
+/// SHA-256 hash of the manifest and files, in lower-case hex. For the .NET functions of a host, the hash
+/// also covers the version of the program.
+/// </param>
 public sealed record AppPackage(
     AppManifest Manifest,
     FrozenDictionary<string, ReadOnlyMemory<byte>> Files,
@@ -34,10 +39,27 @@ public sealed record AppPackage(
         ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>
-    /// Content hash that earlier versions of Waverless computed for the same folder. Null if it is
+    /// Content hash that earlier versions of Waverless computed for the same app. Null if it is
     /// equal to <see cref="ContentHash"/>.
     /// </summary>
     internal string? FormerHash { get; init; }
+
+    /// <summary>
+    /// The hash that nodes compare before they exchange commits and nested calls. For .NET functions,
+    /// it covers only the manifest, so that hosts with different builds can work together.
+    /// </summary>
+    internal string ContractHash => Files.Count == 0 ? FormerHash ?? ContentHash : ContentHash;
+
+    /// <summary>Returns a package of .NET functions whose content hash also covers their code.</summary>
+    /// <param name="codeVersion">Identifies the code of the program.</param>
+    internal AppPackage WithCode(string codeVersion) =>
+        this with
+        {
+            ContentHash = Convert.ToHexStringLower(
+                SHA256.HashData(Encoding.UTF8.GetBytes($"{ContentHash} {codeVersion}"))
+            ),
+            FormerHash = ContentHash,
+        };
 
     /// <summary>Warnings about file names whose encoding had to be guessed.</summary>
     internal ImmutableArray<string> NameWarnings { get; init; } = [];

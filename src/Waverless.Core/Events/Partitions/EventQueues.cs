@@ -23,6 +23,9 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
     /// <summary>Events that are parked until a user replays or drops them.</summary>
     public ParkedEvents Parked => parts.Parked;
 
+    /// <summary>The functions that no node has and for which events are waiting.</summary>
+    public AwaitedFunctions Awaited => parts.Awaited;
+
     /// <summary>
     /// Deletes expired dead letters and limits the total size of each app's dead letters.
     /// </summary>

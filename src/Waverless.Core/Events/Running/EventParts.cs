@@ -59,6 +59,14 @@ internal sealed record EventParts
 
     public required ILogger Logger { get; init; }
 
+    /// <summary>
+    /// The functions that only other nodes have. Null unless the cluster shares a database.
+    /// </summary>
+    public IRemoteFunctions? Remote { get; init; }
+
+    /// <summary>The functions that no node has and for which events are waiting.</summary>
+    public required AwaitedFunctions Awaited { get; init; }
+
     /// <summary>Returns whether this node owns a partition.</summary>
     public required Func<PartitionId, bool> IsLocal { get; init; }
 

@@ -19,7 +19,7 @@ namespace Waverless.Events;
 /// Returns whether the cluster may still deploy an app that is missing from the catalog. The events
 /// of such an app wait.
 /// </param>
-internal sealed class EventRunner(
+internal sealed partial class EventRunner(
     EventParts parts,
     FunctionRunner functions,
     EventSettlement settlement,
@@ -35,7 +35,7 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            await waiter.On(FailUndeployedAsync(lane, pending));
+            await waiter.On(HandleUndeployedAsync(lane, pending));
             return;
         }
 
@@ -60,8 +60,8 @@ internal sealed class EventRunner(
             function.App.Leave();
         }
 
-        await waiter.On(settlement.SettleAsync(lane, pending, function, outcome));
-        NotifyWaiters(lane, pending, function);
+        await waiter.On(settlement.SettleAsync(lane, pending, EventTarget.Of(function), outcome));
+        NotifyWaiters(lane, pending, function.Manifest.IsWorkflow);
     }
 
     /// <summary>Runs a batch of events as one invocation.</summary>
@@ -73,12 +73,12 @@ internal sealed class EventRunner(
     {
         if (Enter(lane) is not { } function)
         {
-            // The function is not deployed. Fail or postpone the first event of each ordering key,
+            // The function is not deployed. Handle the first event of each ordering key,
             // and return the later events to the lane.
             foreach (var group in WindowGroups.Of(events))
             {
                 lane.Return(null, [.. group.Skip(1).Select(later => events[later])]);
-                await waiter.On(FailUndeployedAsync(lane, events[group[0]]));
+                await waiter.On(HandleUndeployedAsync(lane, events[group[0]]));
             }
 
             return;
@@ -121,21 +121,23 @@ internal sealed class EventRunner(
             function.App.Leave();
         }
 
-        await waiter.On(settlement.SettleWindowAsync(lane, window, function, outcome));
-        NotifyWaiters(lane, events[0], function);
+        await waiter.On(
+            settlement.SettleWindowAsync(lane, window, EventTarget.Of(function), outcome)
+        );
+        NotifyWaiters(lane, events[0], function.Manifest.IsWorkflow);
     }
 
     /// <summary>
     /// Notifies the callers that wait for the job or workflow to which an event belongs. A job's
     /// event is never batched with other events.
     /// </summary>
-    private void NotifyWaiters(FunctionLane lane, PendingEvent pending, DeployedFunction function)
+    private void NotifyWaiters(FunctionLane lane, PendingEvent pending, bool isWorkflow)
     {
         if (pending.Job is { } job)
         {
             functions.Jobs.NotifyChanged(new JobId(job.Key, lane.Inbox.Id));
         }
-        else if (function.Manifest.IsWorkflow)
+        else if (isWorkflow)
         {
             var id = Encoding.UTF8.GetString(pending.Record.OrderingKey.Span);
             functions.Jobs.NotifyChanged(WorkflowInput.SignalOf(lane.Function, id, lane.Inbox.Id));
@@ -216,7 +218,7 @@ internal sealed class EventRunner(
         {
             if (pending.Job is { } job && !await waiter.On(BeginJobAsync(lane, pending, job)))
             {
-                return CancelledJob(function);
+                return CancelledJob(function.Address);
             }
 
             var now = parts.Time.GetTimestamp();
@@ -227,32 +229,6 @@ internal sealed class EventRunner(
         {
             function.Gate.Exit();
         }
-    }
-
-    /// <summary>Turns an event into a dead letter because its function is not deployed.</summary>
-    /// <remarks>
-    /// If the node is stopping, the event stays in the store instead. If the node may still receive
-    /// the app from its cluster, the event is postponed.
-    /// </remarks>
-    private ValueTask FailUndeployedAsync(FunctionLane lane, PendingEvent pending)
-    {
-        if (IsStopped(lane))
-        {
-            return default;
-        }
-
-        if (mayArrive(lane.Inbox.Id.App))
-        {
-            settlement.PostponeOverloaded(lane, pending);
-            return default;
-        }
-
-        return settlement.DeadLetterAsync(
-            lane,
-            pending,
-            ErrorClass.FunctionGone,
-            $"FunctionGone: '{lane.Address}' is not deployed."
-        );
     }
 
     private bool IsStopped(FunctionLane lane) =>
@@ -322,7 +298,7 @@ internal sealed class EventRunner(
         await WaitDurableAsync(lane, pending, window: null);
         if (pending.Job is { } job && !await BeginJobAsync(lane, pending, job))
         {
-            return CancelledJob(function);
+            return CancelledJob(function.Address);
         }
 
         var ends = pending.Run?.Token ?? functions.Stopping;
@@ -345,11 +321,11 @@ internal sealed class EventRunner(
         return !pending.Run.IsCancelled;
     }
 
-    private static FunctionOutcome CancelledJob(DeployedFunction function) =>
+    private static FunctionOutcome CancelledJob(FunctionAddress function) =>
         new(
             InvocationResult.Fail(
                 InvocationStatus.Cancelled,
-                $"The job that runs '{function.Address}' was cancelled."
+                $"The job that runs '{function}' was cancelled."
             ),
             false
         );

@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -12,7 +11,7 @@ internal sealed partial class EventSettlement
     private ValueTask SettleJobAsync(
         FunctionLane lane,
         PendingEvent pending,
-        DeployedFunction function,
+        EventTarget function,
         JobTag tag,
         in InvocationResult result
     )

@@ -23,7 +23,7 @@ internal sealed partial class EventSettlement(
     public ValueTask SettleAsync(
         FunctionLane lane,
         PendingEvent pending,
-        DeployedFunction function,
+        EventTarget function,
         in FunctionOutcome? outcome
     )
     {
@@ -73,7 +73,7 @@ internal sealed partial class EventSettlement(
     public async ValueTask SettleWindowAsync(
         FunctionLane lane,
         EventWindow window,
-        DeployedFunction function,
+        EventTarget function,
         FunctionOutcome? outcome
     )
     {
@@ -179,7 +179,7 @@ internal sealed partial class EventSettlement(
         FunctionLane lane,
         EventWindow window,
         List<int> group,
-        DeployedFunction function,
+        EventTarget function,
         FunctionOutcome outcome
     )
     {
@@ -268,7 +268,7 @@ internal sealed partial class EventSettlement(
     private ValueTask OnFailedAsync(
         FunctionLane lane,
         PendingEvent pending,
-        DeployedFunction function,
+        EventTarget function,
         InvocationResult result
     )
     {
@@ -284,14 +284,14 @@ internal sealed partial class EventSettlement(
         var error = ErrorClasses.Of(result.Status);
         var text = $"{result.Status}: {result.Error}";
         parts.Metrics.Failed(lane.Address, error);
-        if (retries.GetDelay(attempts, function.Manifest.Retry, error) is { } wait)
+        if (retries.GetDelay(attempts, function.Retry, error) is { } wait)
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
             return RescheduleAsync(lane, pending, dueMs, WithFailure(pending.Record, error, text));
         }
 
         return
-            function.Manifest.OnPoison == PoisonPolicy.Park
+            function.OnPoison == PoisonPolicy.Park
             && pending.IsOrdered
             && parts.Parked.HasRoom(lane)
             ? ParkAsync(lane, pending, error, text)
@@ -394,6 +394,7 @@ internal sealed partial class EventSettlement(
     public void PostponeOverloaded(FunctionLane lane, PendingEvent pending) =>
         Postpone(lane, pending, retries.GetOverloadDelay());
 
-    private void Postpone(FunctionLane lane, PendingEvent pending, TimeSpan wait) =>
+    /// <summary>Runs the event again after a delay. This does not count as an attempt.</summary>
+    public void Postpone(FunctionLane lane, PendingEvent pending, TimeSpan wait) =>
         lane.Postpone(pending, parts.NowMs + (long)wait.TotalMilliseconds);
 }

@@ -154,4 +154,16 @@ internal static partial class Log
 
     [LoggerMessage(1114, LogLevel.Information, "Dropped {Count} dead letters of app {App}.")]
     public static partial void DeadLettersDropped(ILogger logger, string app, int count);
+
+    [LoggerMessage(
+        1115,
+        LogLevel.Warning,
+        "Events are waiting for {Function}, which no running host has. They become dead letters after "
+            + "{Timeout} unless a host with this function starts."
+    )]
+    public static partial void FunctionAwaited(
+        ILogger logger,
+        FunctionAddress function,
+        TimeSpan timeout
+    );
 }

@@ -10,11 +10,16 @@ internal static class CallRejection
         InvocationResult.Fail(
             InvocationStatus.NotFound,
             snapshot.Apps.TryGetValue(address.App, out var app)
-                ? $"The app '{address.App}' has no function '{address.Function}'; available: "
+                ? NoFunction(address)
+                    + " available: "
                     + string.Join(", ", app.Manifest.Functions.Take(16).Select(f => f.Name))
                     + "."
                 : KvRejection.UnknownApp(address.App)
         );
+
+    /// <summary>Returns the start of the error for a function that a deployed app does not have.</summary>
+    public static string NoFunction(FunctionAddress address) =>
+        $"The app '{address.App}' has no function '{address.Function}';";
 
     public static InvocationResult QueueFull(DeployedFunction function) =>
         InvocationResult.Fail(

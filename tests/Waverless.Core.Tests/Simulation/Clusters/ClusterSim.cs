@@ -59,6 +59,9 @@ internal sealed class ClusterSim : IFaultTarget
 
     public List<TestApp> Apps { get; } = [];
 
+    /// <summary>The apps of nodes that do not start with <see cref="Apps"/>, by node id.</summary>
+    public Dictionary<uint, TestApp[]> OwnApps { get; } = [];
+
     /// <summary>
     /// Returns the .NET functions of a node, which run in the same runtime as in a host. Null if there
     /// are none.

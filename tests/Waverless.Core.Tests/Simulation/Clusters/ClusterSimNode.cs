@@ -104,7 +104,9 @@ internal sealed class ClusterSimNode
     public Task StartAsync() =>
         Scheduler.Start(() =>
             Node.StartAsync(
-                _sim.Apps.Select(_runtime.Version).Concat(_functions?.Versions ?? []),
+                (_sim.OwnApps.GetValueOrDefault(Id) ?? [.. _sim.Apps])
+                    .Select(_runtime.Version)
+                    .Concat(_functions?.Versions ?? []),
                 CancellationToken.None
             )
         );

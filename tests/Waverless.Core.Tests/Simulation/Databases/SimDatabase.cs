@@ -55,6 +55,11 @@ internal sealed class SimDatabase(SimLoop loop)
     /// <summary>Runs before a checkpoint is written, with its number of records.</summary>
     public Action<int>? BeforeCheckpoint { get; set; }
 
+    /// <summary>
+    /// Nodes that place shards as earlier releases do: they neither publish nor read details.
+    /// </summary>
+    public HashSet<uint> EarlierReleases { get; } = [];
+
     /// <summary>The content of the current server.</summary>
     public SimTables Tables { get; private set; } = new();
 

@@ -6,6 +6,10 @@ namespace Waverless.Simulation.Databases;
 /// <summary>The registry of a simulated database, as one node uses it.</summary>
 internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClusterRegistry
 {
+    private bool _isLeaving;
+
+    private bool HasDetails => !database.EarlierReleases.Contains(self.Id.Value);
+
     public Task<RegistryView> RenewAsync(
         bool isReady,
         ReadOnlyMemory<byte> details,
@@ -19,9 +23,10 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
             }
 
             own.Node = self;
-            own.Details = details;
+            own.Details = HasDetails ? details : default;
+            own.IsLeaving = _isLeaving;
             own.Beat++;
-            (own.IsPresent, own.IsReady) = (true, isReady);
+            (own.IsPresent, own.IsReady) = (true, isReady && !_isLeaving);
             return new RegistryView(
                 database.Tables.Version,
                 database.Server,
@@ -32,10 +37,11 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
                             node.Node,
                             node.Life,
                             node.Beat,
-                            node.IsReady
+                            node.IsReady,
+                            node.IsLeaving
                         )
                         {
-                            Details = node.Details,
+                            Details = HasDetails ? node.Details : default,
                         }),
                 ],
                 [.. database.Tables.Shards]
@@ -74,7 +80,13 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
         });
 
     public Task BeginLeaveAsync(NodeId node, CancellationToken ct) =>
-        throw new NotSupportedException();
+        database.RunAsync(() =>
+        {
+            Assert.Equal(self.Id, node);
+            var own = database.Tables.Nodes[node.Value];
+            (own.IsLeaving, own.IsReady) = (true, false);
+            return _isLeaving = true;
+        });
 
     /// <summary>Never completes. The nodes find changes with their next renewal.</summary>
     public Task WaitForChangeAsync(CancellationToken ct)

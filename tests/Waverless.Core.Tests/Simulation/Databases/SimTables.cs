@@ -80,6 +80,8 @@ internal sealed class SimRegistration(ClusterNode node)
 
     public bool IsReady { get; set; }
 
+    public bool IsLeaving { get; set; }
+
     public ReadOnlyMemory<byte> Details { get; set; }
 
     public SimRegistration Copy() => (SimRegistration)MemberwiseClone();

@@ -1,0 +1,118 @@
+using Waverless.Apps;
+using Waverless.Cluster.Leases;
+using Waverless.Cluster.Placement;
+using Waverless.Kv;
+
+namespace Waverless.Cluster.Updates;
+
+/// <summary>
+/// Tracks which node has which apps and functions in a cluster that shares a database. The nodes
+/// differ during a rolling update, and if several applications use one database. Thread-safe.
+/// </summary>
+internal sealed class ClusterApps(PartitionOwners owners)
+{
+    private volatile Roster? _roster;
+    private volatile ShardPlan? _plan;
+    private volatile bool _isJoining;
+
+    /// <summary>The registered nodes. Null until the node has read the registry.</summary>
+    public Roster? Roster => _roster;
+
+    /// <summary>
+    /// Returns whether the cluster deploys an app to all nodes. Otherwise, the app comes from the
+    /// host's own code or folders.
+    /// </summary>
+    public Func<string, bool> IsUploaded { get; set; } = static _ => false;
+
+    /// <param name="roster">The registered nodes.</param>
+    /// <param name="plan">The intended owners. Null if no node may receive shards.</param>
+    /// <param name="isJoining">Whether this node is about to become ready for shards.</param>
+    public void Update(Roster roster, ShardPlan? plan, bool isJoining) =>
+        (_plan, _isJoining, _roster) = (plan, isJoining, roster);
+
+    /// <summary>Returns whether a node is known not to have a function that this node has.</summary>
+    public bool Lacks(NodeId node, FunctionAddress function) =>
+        _roster?.Lacks(node, function) == true && !IsUploaded(function.App);
+
+    /// <summary>Returns whether a partition is about to move to a node with one of this node's functions.</summary>
+    public bool IsMovingTo(FunctionAddress function, PartitionId partition) =>
+        _isJoining
+        || (
+            _plan?.OwnerOf(PartitionOwners.ShardOf(partition)) is { } next
+            && next != owners.HomeOf(partition)
+            && _roster?.Find(next)?.Host?.Has(function) == true
+        );
+
+    /// <summary>
+    /// Returns whether a partition of this node is not served, and may be moving to a node with other
+    /// code. A call must then wait, so that it runs in the version of the next owner.
+    /// </summary>
+    public bool IsInHandover(PartitionId partition) =>
+        _roster is { IsUniform: false } && owners.IsLocal(partition) && !owners.IsServed(partition);
+
+    /// <summary>
+    /// Returns whether this node must store the declared timers of an app, because the owner of the
+    /// app's first partition does not have the app.
+    /// </summary>
+    public bool DeclaresTimersOf(string app) =>
+        _roster is { } roster
+        && roster.Self.Find(app) is { } own
+        && roster.Find(owners.HomeOf(new PartitionId(app, 0))) is { Host: not null } owner
+        && owner.Find(app) is null
+        && !roster.IsUploaded(app)
+        && own.Version == roster.NewestOf(app, roster.Nodes.Where(node => node.IsLive));
+
+    /// <summary>
+    /// Returns whether the owner of an app's first partition may run a different version of the app
+    /// than this node. True until the node has read the registry.
+    /// </summary>
+    public bool IsOwnedByOtherVersion(string app)
+    {
+        if (_roster is not { } roster)
+        {
+            return true;
+        }
+
+        if (roster.Self.Find(app) is not { } own || roster.IsUploaded(app))
+        {
+            return false;
+        }
+
+        var owner = roster.Find(owners.HomeOf(new PartitionId(app, 0)));
+        return owner?.Host is null
+            || (owner.Find(app) is { } other && other.Version != own.Version);
+    }
+
+    /// <summary>
+    /// Describes an app of this node whose partition must stay on a node without the app. Null if
+    /// there is no such app.
+    /// </summary>
+    public string? FindSharedShard()
+    {
+        if (_roster is not { } roster || _plan is not { } plan)
+        {
+            return null;
+        }
+
+        for (var shard = 0; shard < IClusterRegistry.ShardCount; shard++)
+        {
+            var apps = plan.AppsOf(shard);
+            if (
+                apps.Count > 1
+                && roster.Find(plan.OwnerOf(shard)) is { Host: not null } owner
+                && apps.FirstOrDefault(app =>
+                    owner.Find(app) is null && roster.Self.Find(app) is not null
+                )
+                    is { } displaced
+            )
+            {
+                return $"A partition of app '{displaced}' is on node {owner.Id}, which does not have "
+                    + $"the app. The apps {string.Join(", ", apps)} share a shard, and no host has all "
+                    + $"of them. Functions of '{displaced}' that use SQL fail. Give each application "
+                    + "its own schema.";
+            }
+        }
+
+        return null;
+    }
+}

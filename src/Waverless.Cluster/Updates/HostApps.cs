@@ -1,0 +1,132 @@
+using Google.Protobuf;
+using Waverless.Apps;
+using Waverless.Cluster.Messages.Wire;
+
+namespace Waverless.Cluster.Updates;
+
+/// <summary>The apps and connection failures that a node has published. Immutable.</summary>
+internal sealed class HostApps
+{
+    private HostApps(HostDetails details)
+    {
+        foreach (var app in details.Apps)
+        {
+            if (app.Uploaded)
+            {
+                Uploaded.Add(app.Name);
+            }
+            else
+            {
+                Apps[app.Name] = new HostedApp(app);
+            }
+        }
+
+        Unreachable = [.. details.Unreachable.Select(id => new NodeId(id))];
+        Versions = string.Join(' ', Apps.Select(app => $"{app.Key}={app.Value.Version}"));
+    }
+
+    /// <summary>The apps that come from the host's own code and folders, by name.</summary>
+    public Dictionary<string, HostedApp> Apps { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Names of the apps that the cluster deploys to all nodes.</summary>
+    public HashSet<string> Uploaded { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Running nodes to which the node has no connection.</summary>
+    public HashSet<NodeId> Unreachable { get; }
+
+    /// <summary>A text that is equal for nodes with the same <see cref="Apps"/>.</summary>
+    public string Versions { get; }
+
+    /// <summary>
+    /// Decodes the details of a registration. Returns null if the node publishes nothing, because it
+    /// runs an earlier release.
+    /// </summary>
+    public static HostApps? Decode(ReadOnlyMemory<byte> details)
+    {
+        try
+        {
+            return details.IsEmpty ? null : new(HostDetails.Parser.ParseFrom(details.Span));
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns the details that this node publishes.</summary>
+    /// <param name="apps">The deployed apps.</param>
+    /// <param name="isUploaded">Returns whether the cluster deploys an app to all nodes.</param>
+    /// <param name="firstNodeOf">Returns <see cref="HostedApp.FirstNode"/> for an app.</param>
+    /// <param name="unreachable">Running nodes to which this node has no connection.</param>
+    public static byte[] Encode(
+        IEnumerable<DeployedApp> apps,
+        Func<string, bool> isUploaded,
+        Func<DeployedApp, uint> firstNodeOf,
+        IEnumerable<NodeId> unreachable
+    ) =>
+        new HostDetails
+        {
+            Format = 1,
+            Apps =
+            {
+                apps.OrderBy(app => app.Manifest.Name, StringComparer.Ordinal)
+                    .Select(app =>
+                        isUploaded(app.Manifest.Name)
+                            ? new HostedAppDetails { Name = app.Manifest.Name, Uploaded = true }
+                            : Describe(app, firstNodeOf(app))
+                    ),
+            },
+            Unreachable = { unreachable.Select(node => node.Value).Order() },
+        }.ToByteArray();
+
+    /// <summary>Returns whether the node has a function under its current or a former name.</summary>
+    public bool Has(FunctionAddress function) =>
+        Apps.TryGetValue(function.App, out var app) && app.Timeouts.ContainsKey(function.Function);
+
+    private static HostedAppDetails Describe(DeployedApp app, uint firstNode) =>
+        new()
+        {
+            Name = app.Manifest.Name,
+            Version = app.Version.Hash,
+            FirstNode = firstNode,
+            Partitions = (uint)app.Manifest.Partitions,
+            Functions =
+            {
+                app.Manifest.Functions.SelectMany(
+                    function => function.FormerNames.Prepend(function.Name),
+                    (function, name) =>
+                        new HostedFunction
+                        {
+                            Name = name,
+                            TimeoutMs = (long)function.Limits.Timeout.TotalMilliseconds,
+                        }
+                ),
+            },
+        };
+}
+
+/// <summary>The version of an app that a node runs.</summary>
+internal sealed class HostedApp
+{
+    public HostedApp(HostedAppDetails app)
+    {
+        (Version, FirstNode, Partitions) = (app.Version, app.FirstNode, (int)app.Partitions);
+        foreach (var function in app.Functions)
+        {
+            Timeouts.TryAdd(function.Name, TimeSpan.FromMilliseconds(function.TimeoutMs));
+        }
+    }
+
+    public string Version { get; }
+
+    /// <summary>
+    /// Id of the node that brought the version into the cluster. Later nodes with the same version
+    /// repeat the id, so the order of two versions does not change while both are running.
+    /// </summary>
+    public uint FirstNode { get; }
+
+    public int Partitions { get; }
+
+    /// <summary>Timeout of each function, by current and former name.</summary>
+    public Dictionary<string, TimeSpan> Timeouts { get; } = new(StringComparer.Ordinal);
+}

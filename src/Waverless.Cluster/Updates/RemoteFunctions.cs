@@ -1,0 +1,54 @@
+using Waverless.Apps;
+using Waverless.Cluster.Calls;
+using Waverless.Events;
+using Waverless.Kv;
+
+namespace Waverless.Cluster.Updates;
+
+/// <summary>Runs events whose function this node does not have on a node that has it.</summary>
+internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IRemoteFunctions
+{
+    /// <summary>Assumed timeout of a function on a node that does not publish its functions.</summary>
+    private static readonly TimeSpan UnknownTimeout = TimeSpan.FromMinutes(10);
+
+    private int _turn;
+
+    public bool Exists(FunctionAddress function) => HostsOf(function).Any();
+
+    public bool DeclaresTimersOf(string app) => apps.DeclaresTimersOf(app);
+
+    public async ValueTask<RemoteRun?> RunAsync(
+        FunctionAddress function,
+        PendingEvent pending,
+        PartitionId home,
+        CancellationToken ct
+    )
+    {
+        var nodes = HostsOf(function).ToList();
+        if (nodes.Count == 0)
+        {
+            return null;
+        }
+
+        var newest = apps.Roster!.NewestOf(function.App, nodes);
+        nodes = Roster.Prefer(nodes, node => node.Registration.IsReady);
+        nodes = Roster.Prefer(nodes, node => node.Find(function.App)?.Version == newest);
+        var chosen = nodes[(int)((uint)Interlocked.Increment(ref _turn) % nodes.Count)];
+        var timeout = chosen.Find(function.App)?.Timeouts[function.Function] ?? UnknownTimeout;
+        var request = EventCodec.Encode(home, function.Function, pending);
+        pending.MayHaveDuplicate = true;
+        var answer = await placer.RequestAsync(chosen.Id, timeout, request, ct);
+        return answer.Reply is { } reply
+            ? new RemoteRun(EventCodec.Decode(reply), EventCodec.TargetOf(function, reply))
+            : null;
+    }
+
+    /// <summary>
+    /// Returns the other nodes that have a function, and the nodes of earlier releases, which may
+    /// have it.
+    /// </summary>
+    private IEnumerable<RosterNode> HostsOf(FunctionAddress function) =>
+        apps.Roster is { } roster && !roster.IsUploaded(function.App)
+            ? roster.Peers.Where(node => node.Host?.Has(function) != false)
+            : [];
+}

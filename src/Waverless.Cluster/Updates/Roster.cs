@@ -1,0 +1,185 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Waverless.Apps;
+using Waverless.Cluster.Leases;
+
+namespace Waverless.Cluster.Updates;
+
+/// <summary>A registered node and the details that it has published.</summary>
+/// <param name="Registration">The node's entry in the registry.</param>
+/// <param name="Host">Null if the node runs an earlier release, which publishes nothing.</param>
+/// <param name="IsLive">Whether the node has renewed its registration recently.</param>
+/// <param name="IsOwner">Whether the node owns shards.</param>
+internal sealed record RosterNode(
+    RegisteredNode Registration,
+    HostApps? Host,
+    bool IsLive,
+    bool IsOwner
+)
+{
+    public NodeId Id => Registration.Id;
+
+    /// <summary>Whether the node serves data or can receive data.</summary>
+    public bool IsMember => IsLive && (IsOwner || Registration.IsReady);
+
+    /// <summary>Returns whether either of two nodes has reported that it cannot reach the other.</summary>
+    public bool IsCutFrom(RosterNode other) =>
+        Host?.Unreachable.Contains(other.Id) == true
+        || other.Host?.Unreachable.Contains(Id) == true;
+
+    /// <summary>Returns the node's version of an app. Null if it has not published one.</summary>
+    public HostedApp? Find(string app) => Host?.Apps.GetValueOrDefault(app);
+}
+
+/// <summary>
+/// The nodes of one registry view, with their apps and connections. All nodes derive the same results
+/// from the same view. Thread-safe.
+/// </summary>
+internal sealed class Roster
+{
+    private readonly ConcurrentDictionary<FunctionAddress, Narrowed> _narrowed = new();
+
+    /// <param name="self">Id of this node.</param>
+    /// <param name="nodes">The registered nodes, including this one.</param>
+    public Roster(NodeId self, IEnumerable<RosterNode> nodes)
+    {
+        Nodes = [.. nodes.OrderBy(node => node.Id.Value)];
+        Self = Nodes.First(node => node.Id == self);
+        Connected = FindConnected([.. Nodes.Where(node => node.IsMember)]);
+        IsUniform = Nodes.All(node =>
+            node.Host is { Unreachable.Count: 0 } host && host.Versions == Self.Host?.Versions
+        );
+    }
+
+    public RosterNode Self { get; }
+
+    /// <summary>Whether all nodes have the same apps and can reach each other.</summary>
+    public bool IsUniform { get; }
+
+    /// <summary>The registered nodes, ordered by id.</summary>
+    public ImmutableArray<RosterNode> Nodes { get; }
+
+    /// <summary>
+    /// Members that can all reach each other. The remaining members must give their shards away.
+    /// </summary>
+    public ImmutableArray<RosterNode> Connected { get; }
+
+    /// <summary>The nodes that may receive shards.</summary>
+    public IEnumerable<RosterNode> Candidates => Connected.Where(node => node.Registration.IsReady);
+
+    /// <summary>The other running nodes that this node can reach.</summary>
+    public IEnumerable<RosterNode> Peers =>
+        Nodes.Where(node => node.Id != Self.Id && node.IsLive && !node.IsCutFrom(Self));
+
+    public RosterNode? Find(NodeId id)
+    {
+        foreach (var node in Nodes)
+        {
+            if (node.Id == id)
+            {
+                return node;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns whether any node has received an app from a deployment to the cluster.</summary>
+    public bool IsUploaded(string app) =>
+        Nodes.Any(node => node.Host?.Uploaded.Contains(app) == true);
+
+    /// <summary>
+    /// Returns whether a node is known not to have a function that this node has. False if that is
+    /// unknown.
+    /// </summary>
+    public bool Lacks(NodeId node, FunctionAddress function) =>
+        !IsUniform
+        && Find(node)?.Host is { } host
+        && !host.Has(function)
+        && !IsUploaded(function.App);
+
+    /// <summary>
+    /// Returns the id of the node that brought a version of an app into the cluster. Null if no
+    /// registered node has the version.
+    /// </summary>
+    public uint? FirstNodeOf(string app, string version) =>
+        Nodes
+            .Select(node => node.Find(app))
+            .Min(hosted => hosted?.Version == version ? hosted.FirstNode : (uint?)null);
+
+    /// <summary>
+    /// Returns the newest version of an app among some nodes. Null if none of them has the app.
+    /// </summary>
+    public string? NewestOf(string app, IEnumerable<RosterNode> nodes) =>
+        nodes
+            .Select(node => node.Find(app)?.Version)
+            .OfType<string>()
+            .Distinct()
+            .OrderByDescending(version => FirstNodeOf(app, version))
+            .ThenBy(version => version, StringComparer.Ordinal)
+            .FirstOrDefault();
+
+    /// <summary>
+    /// Returns the workers to which this node may send an invocation: reachable nodes that have the
+    /// function. A function without affinity stays in this node's version of its app.
+    /// </summary>
+    public ClusterSnapshot Narrow(ClusterSnapshot workers, DeployedFunction function)
+    {
+        if (IsUniform)
+        {
+            return workers;
+        }
+
+        if (
+            !_narrowed.TryGetValue(function.Address, out var known)
+            || !ReferenceEquals(known.From, workers)
+        )
+        {
+            _narrowed[function.Address] = known = new(workers, Filter(workers, function));
+        }
+
+        return known.To;
+    }
+
+    /// <summary>Returns the items that match a condition, or all items if none matches.</summary>
+    public static List<T> Prefer<T>(List<T> items, Predicate<T> condition) =>
+        items.FindAll(condition) is { Count: > 0 } found ? found : items;
+
+    private ClusterSnapshot Filter(ClusterSnapshot workers, DeployedFunction function)
+    {
+        var (address, version) = (function.Address, function.App.Version.Hash);
+        var nodes = Prefer([.. workers.Nodes], node => Find(node.Id)?.IsCutFrom(Self) != true);
+        nodes = Prefer(nodes, node => !Lacks(node.Id, address));
+        if (function.Affinity.IsUnrestricted && !IsUploaded(address.App))
+        {
+            nodes = Prefer(nodes, node => Find(node.Id)?.Find(address.App)?.Version == version);
+        }
+
+        return workers with
+        {
+            Nodes = [.. nodes],
+        };
+    }
+
+    private static ImmutableArray<RosterNode> FindConnected(List<RosterNode> members)
+    {
+        // Owners that run an earlier release come first, because they never give up their shards.
+        var ranked = members
+            .OrderBy(node => node is not { Host: null, IsOwner: true })
+            .ThenBy(node => members.Count(node.IsCutFrom))
+            .ThenBy(node => !node.IsOwner)
+            .ThenBy(node => node.Id.Value);
+        var connected = new List<RosterNode>();
+        foreach (var node in ranked)
+        {
+            if (!connected.Exists(node.IsCutFrom))
+            {
+                connected.Add(node);
+            }
+        }
+
+        return [.. connected.OrderBy(node => node.Id.Value)];
+    }
+
+    private sealed record Narrowed(ClusterSnapshot From, ClusterSnapshot To);
+}
