@@ -174,6 +174,7 @@ internal sealed class ClusterMember : IClusterMember
     public async ValueTask StopAsync()
     {
         await (Leases?.StopAsync() ?? Task.CompletedTask);
+        _services.Parts.Closing.BeginClosing();
         await _connection.StopAsync();
     }
 

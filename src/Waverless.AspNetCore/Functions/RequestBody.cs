@@ -117,9 +117,12 @@ internal readonly struct RequestBody
         var (limits, aborted) = (function.Manifest.Limits, context.RequestAborted);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
         wait.CancelAfter(limits.Timeout);
+
+        // If a token cancels the read, Kestrel cannot discard the rest of the body and logs an error.
+        await using var cancellation = wait.Token.Register(stream.Reader!.CancelPendingRead);
         try
         {
-            var read = await PayloadReader.ReadAsync(stream, limits.Body, wait.Token);
+            var read = await PayloadReader.ReadAsync(stream, limits.Body, CancellationToken.None);
             return read with { Rejection = read.Rejection?.WithFunction(function.Address) };
         }
         catch (OperationCanceledException)

@@ -65,7 +65,7 @@ internal static partial class MembershipLog
 
     [LoggerMessage(
         1705,
-        LogLevel.Warning,
+        LogLevel.Information,
         "No node has confirmed within {Timeout} that this node is leaving. The other nodes will "
             + "report it as failed."
     )]

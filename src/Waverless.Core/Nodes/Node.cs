@@ -448,6 +448,7 @@ internal sealed partial class Node : IAsyncDisposable
             await Member.StopAsync();
         }
 
+        _parts.Closing.BeginClosing();
         if (History is { } history)
         {
             await history.FlushAsync();

@@ -58,7 +58,14 @@ internal sealed record NodeParts
     /// <summary>Limits how many apps and functions get their own label in the node's metrics.</summary>
     public MetricLabels Labels { get; } = new();
 
-    public required ILoggerFactory Loggers { get; init; }
+    public required ILoggerFactory Loggers
+    {
+        get => Closing;
+        init => Closing = new ClosingLoggers(value);
+    }
+
+    /// <summary>The same object as <see cref="Loggers"/>.</summary>
+    public ClosingLoggers Closing { get; private init; } = null!;
 
     /// <summary>
     /// Returns the CPU and memory usage that schedulers see. Null if it is not measured.

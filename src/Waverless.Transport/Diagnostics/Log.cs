@@ -23,13 +23,18 @@ internal static partial class Log
     [LoggerMessage(3001, LogLevel.Warning, "A connection could not be accepted: {Reason}")]
     public static partial void NotAccepted(ILogger logger, string reason);
 
-    [LoggerMessage(3002, LogLevel.Warning, "A connection from {Remote} was refused: {Reason}")]
-    public static partial void Refused(ILogger logger, string remote, string reason);
+    [LoggerMessage(EventId = 3002, Message = "A connection from {Remote} was refused: {Reason}")]
+    public static partial void Refused(
+        ILogger logger,
+        LogLevel level,
+        string remote,
+        string reason
+    );
 
     [LoggerMessage(3003, LogLevel.Information, "Connected to node {Address} over {Wire}.")]
     public static partial void Connected(ILogger logger, NodeAddress address, string wire);
 
-    [LoggerMessage(3004, LogLevel.Warning, "The connection to node {Address} ended: {Reason}")]
+    [LoggerMessage(3004, LogLevel.Information, "The connection to node {Address} ended: {Reason}")]
     public static partial void Lost(ILogger logger, NodeAddress address, string reason);
 
     [LoggerMessage(

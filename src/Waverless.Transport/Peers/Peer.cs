@@ -11,6 +11,12 @@ namespace Waverless.Transport.Peers;
 /// </summary>
 internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
 {
+    /// <summary>
+    /// Time for which a node may be unreachable before a warning is logged. Nodes do not start or stop
+    /// at the same moment, so a shorter absence is normal.
+    /// </summary>
+    public static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private readonly Backoff _backoff = new(
         node.Limits.BackoffFirst,
@@ -21,6 +27,8 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
     private Task<LinkOrError>? _connecting;
     private TransportError? _failure;
     private long _failedAt;
+    private long _firstFailedAt;
+    private bool _hasWarned;
     private TimeSpan _retryDelay;
     private int _links;
 
@@ -87,8 +95,7 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
             LogLevel level;
             lock (_gate)
             {
-                // Log a warning only for the first failure, not for each attempt.
-                level = _failure is null ? LogLevel.Warning : LogLevel.Debug;
+                level = NextLevel(MayBeRestarting(code, e));
                 (_connecting, _failure, _failedAt) = (null, error, node.Now);
                 _retryDelay = _backoff.Next();
             }
@@ -97,6 +104,37 @@ internal sealed class Peer(TransportNode node, IWire wire, NodeAddress address)
             Log.NotConnected(node.Logger, level, address, code, e.Message, _retryDelay);
             return new LinkOrError(null, error);
         }
+    }
+
+    /// <summary>
+    /// Returns whether a node that starts or stops can cause an error. A connection that is closed
+    /// during the handshake counts as not trusted, and has an I/O error as its cause.
+    /// </summary>
+    private static bool MayBeRestarting(TransportErrorCode code, Exception e) =>
+        code
+            is TransportErrorCode.Unreachable
+                or TransportErrorCode.Stopped
+                or TransportErrorCode.ConnectionLost
+        || e.InnerException is IOException;
+
+    /// <summary>
+    /// Returns the log level of a failed attempt. At most one of consecutive failures is a warning.
+    /// Call this under the lock.
+    /// </summary>
+    private LogLevel NextLevel(bool mayBeRestarting)
+    {
+        if (_failure is null)
+        {
+            (_firstFailedAt, _hasWarned) = (node.Now, false);
+        }
+
+        if (!_hasWarned && (!mayBeRestarting || node.Since(_firstFailedAt) >= WarningDelay))
+        {
+            _hasWarned = true;
+            return LogLevel.Warning;
+        }
+
+        return _failure is null ? LogLevel.Information : LogLevel.Debug;
     }
 
     private void OnLinkEnded(Link link)

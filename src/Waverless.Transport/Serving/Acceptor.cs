@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
@@ -58,12 +59,15 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
         catch (WireException e) when (e.Code != TransportErrorCode.ConnectionLost)
         {
             node.Metrics.ReceiveRejected(e.Code);
-            Log.Refused(node.Logger, $"node {channel.Peer}", e.Message);
+            var level = node.IsStopped ? LogLevel.Debug : LogLevel.Warning;
+            Log.Refused(node.Logger, level, $"node {channel.Peer}", e.Message);
             await RejectAsync(channel, e, patience.Token);
         }
         catch (Exception e) when (e is not (ObjectDisposedException or OutOfMemoryException))
         {
-            Log.Refused(node.Logger, $"node {channel.Peer}", e.Message);
+            // An IOException means that the other node has disconnected, usually because it stops.
+            var level = e is IOException || node.IsStopped ? LogLevel.Debug : LogLevel.Warning;
+            Log.Refused(node.Logger, level, $"node {channel.Peer}", e.Message);
             channel.Abort(TransportErrorCode.Malformed);
         }
         catch (ObjectDisposedException)

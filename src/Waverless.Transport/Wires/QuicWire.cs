@@ -3,6 +3,7 @@ using System.Net.Quic;
 using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
 using Waverless.Transport.Identity;
@@ -134,8 +135,9 @@ internal sealed class QuicWire(TransportOptions options) : IWire
             catch (Exception e) when (e is QuicException or AuthenticationException)
             {
                 // The accept call reports the failed handshake of a single connection. Keep
-                // listening.
-                Log.Refused(options.Logger, "an unknown node", e.Message);
+                // listening. A QuicException means that the other side has disconnected.
+                var level = e is QuicException ? LogLevel.Debug : LogLevel.Warning;
+                Log.Refused(options.Logger, level, "an unknown node", e.Message);
             }
         }
     }

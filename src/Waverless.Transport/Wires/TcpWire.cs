@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Microsoft.Extensions.Logging;
 using Waverless.Messaging;
 using Waverless.Transport.Diagnostics;
 
@@ -150,7 +151,15 @@ internal sealed class TcpWire(TransportOptions options) : IWire
             )
         {
             var why = verdict.RejectionReason ?? e.Message;
-            Log.Refused(options.Logger, Remote(socket), why);
+
+            // Handshakes are interrupted when either node stops, and by port probes.
+            var isInterrupted =
+                _stop.IsCancellationRequested || e is IOException or SocketException;
+            var level =
+                isInterrupted && verdict.RejectionReason is null
+                    ? LogLevel.Debug
+                    : LogLevel.Warning;
+            Log.Refused(options.Logger, level, Remote(socket), why);
             socket.Dispose();
         }
         finally

@@ -31,6 +31,12 @@ internal static class PayloadReader
                 return new Outcome(default, BadPayload(failure.Message));
             }
 
+            if (read.IsCanceled)
+            {
+                reader.AdvanceTo(read.Buffer.End);
+                throw new OperationCanceledException();
+            }
+
             var bytes = body.Length + read.Buffer.Length;
             if (bytes > bytesMax)
             {

@@ -55,6 +55,8 @@ internal static class InvocationOutcome
                 return interrupted;
             case OperationCanceledException when context.DeadlineFired:
                 return TimedOut(call);
+            case ObjectDisposedException when environment.AreServicesDisposed():
+                return CallRejection.Stopping(call.Address);
         }
 
         if (context.FailureOf(exception) is { } failure)

@@ -36,4 +36,21 @@ internal sealed record ManagedEnvironment(
 
     /// <summary>Functions that are still running after their deadline.</summary>
     public OverdueRuns Overdue { get; } = new(Time, Log);
+
+    /// <summary>
+    /// Returns whether the host's services are disposed. If a host is disposed without being stopped,
+    /// its services become unavailable while the node still runs functions.
+    /// </summary>
+    public bool AreServicesDisposed()
+    {
+        try
+        {
+            Scopes.CreateScope().Dispose();
+            return false;
+        }
+        catch (ObjectDisposedException)
+        {
+            return true;
+        }
+    }
 }
