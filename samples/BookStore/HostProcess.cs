@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Samples;
 
 namespace BookStore;
 
@@ -6,11 +7,12 @@ namespace BookStore;
 /// Runs the shop's host in a separate process, so that it can be killed and restarted on the same
 /// data.
 /// </summary>
-internal sealed class HostProcess(string data) : IAsyncDisposable
+internal sealed class HostProcess(string data, LogCheck log) : IAsyncDisposable
 {
     private static readonly TimeSpan ReadyMax = TimeSpan.FromSeconds(60);
 
     private Process? _process;
+    private Task _reading = Task.CompletedTask;
 
     /// <summary>Base address of the host. It changes with each start.</summary>
     public Uri? Address { get; private set; }
@@ -32,14 +34,16 @@ internal sealed class HostProcess(string data) : IAsyncDisposable
         }
 
         _process = Process.Start(start)!;
+        var check = log.WatchConsole();
         using var timeout = new CancellationTokenSource(ReadyMax);
         var said = "";
         while (await _process.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
         {
+            check(line);
             if (line.StartsWith(ShopHost.Ready, StringComparison.Ordinal))
             {
                 Address = new Uri(line[ShopHost.Ready.Length..]);
-                _ = _process.StandardOutput.ReadToEndAsync(CancellationToken.None);
+                _reading = ReadToEndAsync(_process.StandardOutput, check);
                 return;
             }
 
@@ -58,6 +62,7 @@ internal sealed class HostProcess(string data) : IAsyncDisposable
         {
             process.Kill();
             await process.WaitForExitAsync();
+            await _reading;
             process.Dispose();
             _process = null;
         }
@@ -82,6 +87,14 @@ internal sealed class HostProcess(string data) : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await KillAsync();
+
+    private static async Task ReadToEndAsync(StreamReader output, Action<string> check)
+    {
+        while (await output.ReadLineAsync() is { } line)
+        {
+            check(line);
+        }
+    }
 
     private static string WorkingFolder(Process process)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Samples;
 
 namespace BookStore;
 
@@ -13,10 +14,14 @@ internal static class ShopCheck
         var data = Directory.CreateTempSubdirectory("waverless-bookstore-").FullName;
         try
         {
-            await using var host = new HostProcess(data);
+            // A killed app ends (6002) or does not start (6001), and its events fail (1104, 1109).
+            var log = new LogCheck(6001, 6002, 1104, 1109);
+            await using var host = new HostProcess(data, log);
             await host.StartAsync();
             using var shop = new ShopClient(host);
-            return await RunAsync(arguments, host, shop);
+            var passed = await RunAsync(arguments, host, shop);
+            await host.KillAsync();
+            return log.Verify() && passed;
         }
         catch (InvalidOperationException e)
         {

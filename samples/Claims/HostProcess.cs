@@ -1,14 +1,16 @@
 using System.Diagnostics;
+using Samples;
 
 namespace Claims;
 
 /// <summary>Runs the sample in a child process, so that the check can kill and restart it.</summary>
-internal sealed class HostProcess(string folder) : IAsyncDisposable
+internal sealed class HostProcess(string folder, LogCheck log) : IAsyncDisposable
 {
     /// <summary>Start of the line with which the host prints its address.</summary>
     public const string Ready = "Listening on ";
 
     private Process? _process;
+    private Task _reading = Task.CompletedTask;
 
     /// <summary>Base address of the host. It changes with each start.</summary>
     public Uri? Address { get; private set; }
@@ -28,16 +30,16 @@ internal sealed class HostProcess(string folder) : IAsyncDisposable
         _process = Process.Start(
             new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true }
         )!;
+        var check = log.WatchConsole();
         using var timeout = new CancellationTokenSource(Tour.Timeout);
         var output = "";
         while (await _process.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
         {
+            check(line);
             if (line.StartsWith(Ready, StringComparison.Ordinal))
             {
                 Address = new Uri(line[Ready.Length..]);
-
-                // The host would block when the pipe is full.
-                _ = _process.StandardOutput.ReadToEndAsync(CancellationToken.None);
+                _reading = ReadToEndAsync(_process.StandardOutput, check);
                 return;
             }
 
@@ -54,10 +56,19 @@ internal sealed class HostProcess(string folder) : IAsyncDisposable
         {
             process.Kill();
             await process.WaitForExitAsync();
+            await _reading;
             process.Dispose();
             _process = null;
         }
     }
 
     public async ValueTask DisposeAsync() => await KillAsync();
+
+    private static async Task ReadToEndAsync(StreamReader output, Action<string> check)
+    {
+        while (await output.ReadLineAsync() is { } line)
+        {
+            check(line);
+        }
+    }
 }

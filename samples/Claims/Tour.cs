@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Samples;
 
 namespace Claims;
 
@@ -19,9 +20,10 @@ internal sealed class Tour(HostProcess host, Bank bank, HttpClient http)
     {
         var folder = Directory.CreateTempSubdirectory("waverless-claims-").FullName;
         var passed = false;
+        var log = new LogCheck();
         try
         {
-            await using var host = new HostProcess(folder);
+            await using var host = new HostProcess(folder, log);
             using var http = new HttpClient();
             passed = await new Tour(
                 host,
@@ -38,6 +40,7 @@ internal sealed class Tour(HostProcess host, Bank bank, HttpClient http)
             Directory.Delete(folder, recursive: true);
         }
 
+        passed &= log.Verify();
         Console.WriteLine(passed ? "All steps passed." : "A step failed.");
         return passed;
     }

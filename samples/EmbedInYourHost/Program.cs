@@ -1,10 +1,13 @@
 using EmbedInYourHost;
+using Samples;
 using Waverless.Invocations;
 
 var check = args.Contains("--check");
 var builder = WebApplication.CreateBuilder();
 builder.WebHost.UseUrls(check ? "http://127.0.0.1:0" : "http://127.0.0.1:5002");
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
+var log = new LogCheck();
+log.Watch(builder.Logging);
 
 // New: AddWaverless adds a node and its functions to the application.
 builder.Services.AddWaverless(waverless =>
@@ -41,4 +44,5 @@ if (!check)
     await app.WaitForShutdownAsync();
 }
 
-return passed ? 0 : 1;
+await app.StopAsync();
+return log.Verify() && passed ? 0 : 1;

@@ -1,10 +1,13 @@
 using HelloDelegates;
+using Samples;
 using Waverless.AspNetCore;
 
 var check = args.Contains("--check");
 var builder = WebApplication.CreateBuilder();
 builder.WebHost.UseUrls(check ? "http://127.0.0.1:0" : "http://127.0.0.1:5001");
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
+var log = new LogCheck();
+log.Watch(builder.Logging);
 builder.Services.AddSingleton<PriceList>();
 builder.Services.AddWaverless(waverless =>
     waverless
@@ -33,4 +36,5 @@ if (!check)
     await app.WaitForShutdownAsync();
 }
 
-return passed ? 0 : 1;
+await app.StopAsync();
+return log.Verify() && passed ? 0 : 1;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using NativeAot;
+using Samples;
 
 // NativeAot [--check] [--data FOLDER]: stores data in memory, or with RocksDB in the folder.
 var check = args.Contains("--check");
@@ -7,6 +8,10 @@ var data = args.SkipWhile(argument => argument != "--data").Skip(1).FirstOrDefau
 var builder = WebApplication.CreateSlimBuilder();
 builder.WebHost.UseUrls(check ? "http://127.0.0.1:0" : "http://127.0.0.1:5003");
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
+
+// Expects the exception (1400) and the failed event (1104) of the function that fails on purpose.
+var log = new LogCheck(1400, 1104);
+log.Watch(builder.Logging);
 if (check)
 {
     // One of the functions fails on purpose.
@@ -48,7 +53,8 @@ if (!check)
     await app.WaitForShutdownAsync();
 }
 
-return passed ? 0 : 1;
+await app.StopAsync();
+return log.Verify() && passed ? 0 : 1;
 
 static async Task<bool> CheckAsync(Uri address)
 {

@@ -1,4 +1,5 @@
 using Orders;
+using Samples;
 using Waverless.AspNetCore;
 using Waverless.Kv;
 
@@ -10,6 +11,11 @@ var folder = check
 var builder = WebApplication.CreateBuilder();
 builder.WebHost.UseUrls(check ? "http://127.0.0.1:0" : "http://127.0.0.1:5004");
 builder.Logging.SetMinimumLevel(check ? LogLevel.Critical : LogLevel.Warning);
+
+// The check breaks the mail template, so a function throws (1400), its event fails (1104) and
+// becomes a dead letter (1105).
+var log = new LogCheck(1400, 1104, 1105);
+log.Watch(builder.Logging);
 builder.Services.AddSingleton<PriceList>();
 builder.Services.AddSingleton(new MailFolder(Path.Combine(folder, "mails")));
 builder.Services.AddWaverless(waverless =>
@@ -42,7 +48,7 @@ if (check)
     var passed = await tour.RunAsync();
     await app.StopAsync();
     Directory.Delete(folder, recursive: true);
-    return passed ? 0 : 1;
+    return log.Verify() && passed ? 0 : 1;
 }
 
 const string Order = """{"id":"1","item":"tea","count":2,"mail":"ann@example.org"}""";

@@ -1,4 +1,5 @@
 using PolyglotProcesses;
+using Samples;
 using Waverless.AspNetCore;
 using Waverless.Invocations;
 
@@ -8,6 +9,8 @@ var languages = Language.FindInstalled();
 var builder = WebApplication.CreateBuilder();
 builder.WebHost.UseUrls(check ? "http://127.0.0.1:0" : "http://127.0.0.1:5006");
 builder.Logging.SetMinimumLevel(check ? LogLevel.Critical : LogLevel.Information);
+var log = new LogCheck();
+log.Watch(builder.Logging);
 builder.Services.AddWaverless(waverless =>
 {
     waverless.UseMemory().AddApps(AppFolder("fn2"));
@@ -27,7 +30,7 @@ if (check)
     var tour = new Tour(app.Services.GetRequiredService<IFunctionInvoker>(), languages);
     var passed = await tour.RunAsync();
     await app.StopAsync();
-    return passed ? 0 : 1;
+    return log.Verify() && passed ? 0 : 1;
 }
 
 var address = app.Urls.First();

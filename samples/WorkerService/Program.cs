@@ -1,11 +1,14 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Samples;
 using WorkerService;
 
 var outcome = new Outcome();
 var builder = Host.CreateApplicationBuilder();
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
+var log = new LogCheck();
+log.Watch(builder.Logging);
 builder.Services.AddWaverless(waverless =>
     waverless
         .UseMemory()
@@ -29,4 +32,4 @@ using var host = builder.Build();
 await host.RunAsync();
 
 // The worker stops by itself, with or without --check.
-return outcome.Passed ? 0 : 1;
+return log.Verify() && outcome.Passed ? 0 : 1;

@@ -1,3 +1,5 @@
+using Samples;
+
 namespace QuickStart.Checking;
 
 /// <summary>
@@ -14,12 +16,16 @@ internal static class SelfCheck
         try
         {
             await using var app = QuickStartHost.Build(settings);
+
+            // One step uploads a broken package, which the node rejects (5002).
+            var log = new LogCheck(5002);
+            app.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
             await app.StartAsync();
             Greeting.Print(Console.Out, app.Urls, settings);
             using var client = new CheckClient(new Uri(app.Urls.First()));
             var failed = await RunAllAsync(client, settings);
             await app.StopAsync();
-            return failed == 0 ? ExitCodes.Success : ExitCodes.Failure;
+            return log.Verify() && failed == 0 ? ExitCodes.Success : ExitCodes.Failure;
         }
         finally
         {
