@@ -3,6 +3,9 @@ namespace Waverless.Shared;
 /// <summary>Event ids of the warnings and errors that tests declare.</summary>
 internal static class LogId
 {
+    /// <summary>An entry that was logged without an event id.</summary>
+    public const int None = 0;
+
     public const int DrainTimedOut = 1001;
     public const int NotWarm = 1002;
     public const int DeployedWithWarning = 1003;

@@ -12,6 +12,10 @@ namespace Waverless.Shared;
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class ExpectsLogAttribute(params int[] ids) : Attribute
 {
+    /// <summary>Declares the entries of injected faults, and further ids.</summary>
+    public ExpectsLogAttribute(Faults faults, params int[] ids)
+        : this([.. LogGroups.Of(faults), .. ids]) { }
+
     public IReadOnlyList<int> Ids => ids;
 }
 
@@ -40,6 +44,10 @@ internal static class NodeLog
     /// entries for many tests, for example by killing a node.
     /// </summary>
     public static void Expect(params IEnumerable<int> ids) => Current.Expect(ids);
+
+    /// <summary>Declares the entries of injected faults, and further ids.</summary>
+    public static void Expect(Faults faults, params IEnumerable<int> ids) =>
+        Current.Expect([.. LogGroups.Of(faults), .. ids]);
 
     public static LogScope Of(IXunitTest test) =>
         _scopes.GetOrAdd(
@@ -77,6 +85,16 @@ internal sealed class LogScope(LogScope? parent)
     private const int Warning = 3,
         Error = 4;
 
+    /// <summary>
+    /// Categories whose errors only repeat what the test gets anyway: the exception of a failed start,
+    /// and the result of a health check.
+    /// </summary>
+    private static readonly (string Category, int Id)[] _repeated =
+    [
+        ("Microsoft.Extensions.Hosting.Internal.Host", 11),
+        ("Microsoft.Extensions.Diagnostics.HealthChecks.DefaultHealthCheckService", 103),
+    ];
+
     private readonly Lock _lock = new();
     private readonly HashSet<int> _expected = [];
     private readonly HashSet<string> _running = [];
@@ -111,7 +129,8 @@ internal sealed class LogScope(LogScope? parent)
     /// </summary>
     public void Add(string category, int level, int id, string text, Exception? exception)
     {
-        if (level < (category.StartsWith("Waverless", StringComparison.Ordinal) ? Warning : Error))
+        var isOwn = category.StartsWith("Waverless", StringComparison.Ordinal);
+        if (level < (isOwn ? Warning : Error) || _repeated.Contains((category, id)))
         {
             return;
         }

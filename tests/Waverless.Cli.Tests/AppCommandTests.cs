@@ -45,6 +45,7 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Invoke_of_a_function_that_fails_ends_with_1_and_why()
     {
         var answer = (await node.Tool.RunAsync("invoke", "shop/break")).Ends(ExitCode.Failed);

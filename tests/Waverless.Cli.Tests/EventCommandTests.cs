@@ -5,6 +5,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Cli;
 
+[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
 public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
 {
     [Fact]

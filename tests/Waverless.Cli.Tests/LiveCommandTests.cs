@@ -55,6 +55,7 @@ public sealed class LiveCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Events_tells_of_a_failure_while_it_happens()
     {
         var end = new TaskCompletionSource();

@@ -56,6 +56,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         IReadOnlyList<NodePlace>? places = null
     )
     {
+        NodeLog.Expect(Faults.Peers);
         var cluster = new ProcessCluster(transport, places ?? NodePlace.OnLoopback(Count));
         try
         {

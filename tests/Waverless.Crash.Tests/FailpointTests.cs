@@ -24,6 +24,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
     public async Task Whatever_step_is_interrupted_nothing_is_lost_and_nothing_happens_twice()
     {
         var hits = CrashSettings.Get("WAVERLESS_FAILPOINT_HITS", 0);

@@ -129,6 +129,7 @@ public sealed class LifecycleTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.NoApps)]
     public async Task A_folder_that_does_not_exist_yet_is_a_warning()
     {
         await using var node = await TestNode.StartAsync(w => w.UseMemory().AddApps("nowhere"));

@@ -16,6 +16,7 @@ public sealed class NodeBackupTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task A_restored_node_waits_with_its_events_until_it_is_resumed()
     {
         await using (var node = await StartAsync())
@@ -41,6 +42,7 @@ public sealed class NodeBackupTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task A_pause_is_remembered_and_a_resume_as_well()
     {
         await using (var node = await StartAsync())
@@ -61,6 +63,7 @@ public sealed class NodeBackupTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task A_backup_holds_the_uploaded_packages()
     {
         var first = TestPackages.Hello("1");
@@ -94,6 +97,7 @@ public sealed class NodeBackupTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task Continuation_tokens_survive_a_restart_and_no_restore()
     {
         string token;

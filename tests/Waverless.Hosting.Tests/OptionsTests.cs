@@ -45,6 +45,7 @@ public sealed class OptionsTests
         "'Waverless:DrainTimout' does not exist",
         "'Waverless:DrainTimeout'"
     )]
+    [ExpectsLog(LogId.SettingMisspelled)]
     public async Task A_misspelled_setting_is_a_warning(string key, string found, string meant)
     {
         await using var node = await TestNode.StartAsync(

@@ -14,6 +14,7 @@ public sealed class RepairTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task The_folder_that_the_error_names_can_be_repaired_like_the_data_folder()
     {
         await using (var node = await StartAsync())

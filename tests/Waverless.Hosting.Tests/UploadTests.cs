@@ -143,6 +143,7 @@ public sealed class UploadTests : IDisposable
     [InlineData("current.json", "{\"Hash\": \"../../../../etc\"}")]
     [InlineData("*.zip", "")]
     [InlineData("*.zip", "PK not a zip")]
+    [ExpectsLog(LogId.UploadNotLoaded)]
     public async Task A_damaged_upload_is_logged_and_the_hosts_own_version_runs(
         string pattern,
         string content
@@ -163,6 +164,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadNotLoaded)]
     public async Task An_upload_whose_zip_is_gone_is_logged_and_left_out()
     {
         await UploadAsync(TestPackages.Hello("2"));
@@ -173,6 +175,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadNotLoaded)]
     public async Task A_zip_with_the_content_of_another_version_is_not_used()
     {
         await UploadAsync(TestPackages.Hello("2"));
@@ -203,6 +206,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadNotLoaded)]
     public async Task An_upload_that_is_rejected_at_start_gives_way_to_the_hosts_own()
     {
         TestPackages.WriteHello(_folder["own/fn2"], "1");
@@ -222,6 +226,7 @@ public sealed class UploadTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadNotLoaded)]
     public async Task An_app_that_cannot_be_loaded_is_an_error_in_health_until_it_is_deployed()
     {
         var packages = Packages();

@@ -7,6 +7,7 @@ using Waverless.Processes.Support;
 namespace Waverless.Processes;
 
 /// <summary>Operations and failures of functions that run in a process.</summary>
+[ExpectsLog(LogId.FunctionOutput, LogId.ProcessOutput)]
 public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNode>
 {
     private ProcessNode Node => shared.Node;
@@ -170,6 +171,7 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task What_a_process_logs_is_of_the_trace_of_its_call()
     {
         using var lines = new TracedLines();

@@ -9,6 +9,7 @@ using Waverless.Processes.Support;
 namespace Waverless.Processes;
 
 /// <summary>A process under load is killed, frozen and disconnected repeatedly.</summary>
+[ExpectsLog(Faults.Processes)]
 public sealed partial class ChaosTests : IDisposable
 {
     private const int Callers = 8;

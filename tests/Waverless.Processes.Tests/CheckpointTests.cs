@@ -207,6 +207,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task Without_checkpoints_each_process_starts_anew()
     {
         await using var node = await RememberingApp.StartAsync(options =>

@@ -23,6 +23,7 @@ public sealed class CracTests : IDisposable
     public void Dispose() => _jdk.Dispose();
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_process_is_written_once_and_later_ones_go_on_from_there()
     {
         await using var node = await _jdk.StartAsync(_long);

@@ -16,6 +16,7 @@ public sealed class DeploymentTests
     );
 
     [Fact]
+    [ExpectsLog(LogId.ProcessOutput)]
     public async Task A_version_that_does_not_start_is_refused_with_what_it_said_and_changes_nothing()
     {
         await using var node = await ProcessNode.StartAsync(ProcessPackage.OfFunctions(_manifest));
@@ -27,6 +28,7 @@ public sealed class DeploymentTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessOutput)]
     public async Task A_cluster_refuses_it_too_though_nobody_uses_the_app()
     {
         await using var cluster = new ProcessCluster(ProcessPackage.OfFunctions(_manifest));

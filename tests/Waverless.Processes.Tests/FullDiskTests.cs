@@ -5,6 +5,7 @@ namespace Waverless.Processes;
 public sealed class FullDiskTests
 {
     [Fact]
+    [ExpectsLog(LogId.ProcessOutput)]
     public async Task A_log_without_room_hurts_neither_the_process_that_fills_it_nor_its_callers()
     {
         // More lines than fit into a pipe without a reader.

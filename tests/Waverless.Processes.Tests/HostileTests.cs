@@ -53,6 +53,7 @@ public sealed class HostileTests
     [Theory]
     [InlineData("other", 1, "the app 'other'")]
     [InlineData("tested", 7, "version 7")]
+    [ExpectsLog(LogId.ProcessStartFailed)]
     public async Task Who_knows_the_secret_and_is_wrong_is_told_why(
         string app,
         uint protocol,

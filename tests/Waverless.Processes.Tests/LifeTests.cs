@@ -11,6 +11,7 @@ public sealed class LifeTests
     private const int Started = 6000;
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_process_that_dies_fails_its_calls_and_is_started_again()
     {
         await using var node = await StartAsync("exit", "pid", "spin");
@@ -25,6 +26,7 @@ public sealed class LifeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded, LogId.ProcessSilent)]
     public async Task A_process_that_hangs_is_killed_and_started_again()
     {
         var silence = TimeSpan.FromSeconds(1);
@@ -69,6 +71,7 @@ public sealed class LifeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_process_that_floods_its_node_is_ended()
     {
         await using var node = await StartAsync(
@@ -82,6 +85,7 @@ public sealed class LifeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessStartFailed, LogId.ProcessOutput)]
     public async Task A_program_that_fails_says_its_last_words_and_is_not_started_at_each_call()
     {
         var package = ProcessPackage.OfScript(
@@ -102,6 +106,7 @@ public sealed class LifeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessStartFailed)]
     public async Task A_function_that_nobody_answers_is_named_at_the_start()
     {
         await using var node = await StartAsync("echo", "forgotten");
@@ -111,6 +116,7 @@ public sealed class LifeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessStartFailed)]
     public async Task A_program_that_never_gets_ready_is_given_up()
     {
         var package = ProcessPackage.OfScript("sleep 600", ProcessPackage.Manifest("echo"));

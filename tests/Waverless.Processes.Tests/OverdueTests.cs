@@ -24,6 +24,7 @@ public sealed class OverdueTests : IDisposable
     private string Written => Path.Combine(_folder, "written");
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue)]
     public async Task The_event_runs_again_after_the_function_has_ended()
     {
         await using var node = await StartOverdueAsync();
@@ -36,6 +37,7 @@ public sealed class OverdueTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue, LogId.ProcessEnded)]
     public async Task The_event_runs_again_after_the_process_has_died()
     {
         await using var node = await StartOverdueAsync();
@@ -44,6 +46,7 @@ public sealed class OverdueTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.FunctionOverdue, LogId.ProcessEnded)]
     public async Task A_new_version_ends_the_process_of_the_old_one()
     {
         await using var node = await StartOverdueAsync();

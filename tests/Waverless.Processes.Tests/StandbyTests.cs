@@ -12,6 +12,7 @@ public sealed class StandbyTests : IDisposable
     private string Starts => Path.Combine(_folder, "starts");
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task The_process_that_stands_by_takes_over_and_another_one_follows_it()
     {
         await using var node = await StartAsync("tested");
@@ -25,6 +26,7 @@ public sealed class StandbyTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded, LogId.StandbyFailed)]
     public async Task One_that_dies_while_it_stands_by_is_replaced()
     {
         await using var node = await StartAsync("tested");
@@ -43,6 +45,7 @@ public sealed class StandbyTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task An_app_for_which_none_stands_by_has_one_process()
     {
         await using var node = await StartAsync("other");

@@ -110,6 +110,7 @@ public sealed class WorkflowCallTests : IDisposable
     [InlineData("faults/spin", "", "TimedOut")]
     [InlineData("tested/fail", "out of tea", "out of tea")]
     [InlineData("tested/exit", "3", "exit")]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput, LogId.ProcessEnded)]
     public async Task The_workflow_can_catch_a_failure_and_call_the_app_again(
         string function,
         string input,
@@ -137,6 +138,7 @@ public sealed class WorkflowCallTests : IDisposable
     [Theory]
     [InlineData("faults/fail")]
     [InlineData("tested/fail")]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput)]
     public async Task A_failure_runs_the_compensations_in_both_kinds(string function)
     {
         await using var node = await StartAsync(flow =>

@@ -5,6 +5,7 @@ namespace Waverless.Samples;
 public sealed class CheckTests
 {
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task QuickStart_walks_through_everything_it_promises()
     {
         var output = await CheckAsync("QuickStart");

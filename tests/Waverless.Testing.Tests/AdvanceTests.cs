@@ -51,6 +51,7 @@ public sealed class AdvanceTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.FunctionThrew)]
     public async Task Failed_events_are_retried_when_time_passes()
     {
         var left = 2;

@@ -38,6 +38,7 @@ public sealed class FaultTests
         );
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public async Task A_function_whose_node_crashes_runs_again()
     {
         await using var host = await StartAsync();

@@ -52,6 +52,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_call_that_fails_throws()
     {
         await using var host = await WaverlessTestHost.StartAsync(
@@ -133,6 +134,7 @@ public sealed class TestHostTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task An_event_that_failed_for_good_is_reported_once()
     {
         await using var host = await WaverlessTestHost.StartAsync(

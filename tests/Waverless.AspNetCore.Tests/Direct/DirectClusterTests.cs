@@ -8,6 +8,7 @@ namespace Waverless.AspNetCore.Direct;
 public sealed class DirectClusterTests
 {
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_node_that_runs_nothing_hands_requests_to_one_that_does()
     {
         await using var cluster = await WebCluster.StartAsync(

@@ -10,6 +10,7 @@ namespace Waverless.AspNetCore.Direct;
 public sealed class DirectFailureTests
 {
     [Fact]
+    [ExpectsLog(LogId.ProcessEnded)]
     public async Task A_process_that_dies_breaks_its_answers_and_is_started_again()
     {
         await using var node = await DirectNode.StartAsync();
@@ -46,6 +47,7 @@ public sealed class DirectFailureTests
     [Theory]
     [InlineData("http://0.0.0.0:1")]
     [InlineData("https://127.0.0.1:1")]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task A_process_that_names_a_foreign_endpoint_is_refused_at_deploy(string http)
     {
         await using var node = await DirectNode.StartAsync();
@@ -128,6 +130,7 @@ public sealed class DirectFailureTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Writes_that_depend_on_the_end_of_a_function_are_refused_at_deploy()
     {
         const string Manifest = """

@@ -26,6 +26,7 @@ public sealed class DirectRedeployTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DrainTimedOut)]
     public async Task An_answer_without_an_end_gets_one_when_its_version_is_replaced()
     {
         var time = new FakeTimeProvider();

@@ -124,6 +124,7 @@ public sealed class CascadeAnswerTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_failed_call_is_the_usual_problem()
     {
         await using var node = await WebNode.StartAsync(w =>

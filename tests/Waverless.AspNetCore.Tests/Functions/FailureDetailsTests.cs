@@ -16,6 +16,7 @@ public sealed class FailureDetailsTests
     [InlineData("/shop/order", "X-Api-Key", "right", true)]
     [InlineData("/shop/order", "Authorization", "Bearer right", true)]
     [InlineData("/shop/order?wait=cascade", "X-Api-Key", "right", true)]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task In_production_only_callers_with_a_key_see_it(
         string path,
         string? header,
@@ -38,6 +39,7 @@ public sealed class FailureDetailsTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task In_development_every_caller_sees_it()
     {
         await using var node = await FailingAsync("Development");
@@ -49,6 +51,7 @@ public sealed class FailureDetailsTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Tokens_of_the_hosts_own_users_do_not_lock_management()
     {
         await using var node = await FailingAsync("Production");

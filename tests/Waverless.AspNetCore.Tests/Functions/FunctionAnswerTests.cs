@@ -124,6 +124,7 @@ public sealed class FunctionAnswerTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_function_that_throws_is_a_problem_without_stack_trace()
     {
         await using var node = await WebNode.StartAsync(w =>

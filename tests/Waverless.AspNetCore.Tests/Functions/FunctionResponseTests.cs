@@ -86,6 +86,7 @@ public sealed class FunctionResponseTests
     [Theory]
     [InlineData(true, true)]
     [InlineData(false, false)]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task An_endpoint_of_the_host_hides_exceptions_as_functions_do(
         bool shown,
         bool seen

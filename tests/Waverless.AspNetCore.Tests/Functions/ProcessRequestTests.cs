@@ -16,6 +16,7 @@ public sealed class ProcessRequestTests
         """;
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task A_function_reads_the_request_now_later_and_in_a_replay()
     {
         await using var node = await DirectNode.StartAsync();

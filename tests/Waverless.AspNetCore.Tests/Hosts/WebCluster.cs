@@ -68,6 +68,7 @@ internal sealed class WebCluster : IAsyncDisposable
 
     private static async Task<WebCluster> StartAsync(WebCluster cluster, int nodes)
     {
+        NodeLog.Expect(Faults.Peers);
         cluster._apps.AddRange(Enumerable.Range(1, nodes).Select(cluster.Build));
         await Task.WhenAll(cluster._apps.Select(app => app.StartAsync()));
         cluster.Clients.AddRange(

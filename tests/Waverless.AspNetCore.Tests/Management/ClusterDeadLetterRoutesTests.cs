@@ -17,6 +17,7 @@ public sealed class ClusterDeadLetterRoutesTests
         "fns: {fail: {condition: {kv_set: 0}, kvs: {'bad_{}': [set]}, retry: {attempts: 1}}}";
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task A_dead_letter_is_listed_and_dropped_once_whoever_is_asked()
     {
         await using var cluster = await StartAsync();
@@ -31,6 +32,7 @@ public sealed class ClusterDeadLetterRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Each_node_shows_replays_and_drops_single_dead_letters()
     {
         await using var cluster = await StartAsync();
@@ -57,6 +59,7 @@ public sealed class ClusterDeadLetterRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Views_that_nodes_of_the_previous_version_request_are_answered()
     {
         await using var cluster = await StartAsync();

@@ -86,6 +86,7 @@ public sealed class ClusterRoutesTests
     [InlineData("GET", "/cluster/placement")]
     [InlineData("GET", "/apps/app/versions")]
     [InlineData("POST", "/apps/app/rollback")]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task They_are_not_for_other_sites(string method, string path)
     {
         await using var node = await WebNode.StartAsync(_ => { });

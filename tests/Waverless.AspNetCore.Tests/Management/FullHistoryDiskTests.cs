@@ -12,6 +12,7 @@ public sealed class FullHistoryDiskTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
+    [ExpectsLog(LogId.HistoryNotWritten)]
     public async Task Calls_are_answered_and_the_loss_is_counted_and_logged_once()
     {
         using var disk = TmpfsMount.OrSkip(mebibytes: 1);

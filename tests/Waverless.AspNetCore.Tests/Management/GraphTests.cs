@@ -22,6 +22,7 @@ public sealed class GraphTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task The_graph_is_not_for_other_sites()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));

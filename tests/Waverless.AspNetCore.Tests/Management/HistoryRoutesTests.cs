@@ -61,6 +61,7 @@ public sealed class HistoryRoutesTests
         item.GetProperty(name).GetString()!;
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task A_failure_is_found_with_what_set_it_off()
     {
         await using var node = await StartAsync();
@@ -115,6 +116,7 @@ public sealed class HistoryRoutesTests
     [InlineData("?minMs=3600000", 0)]
     [InlineData("?since=2999-01-01", 0)]
     [InlineData("?until=1999-01-01", 0)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task Filters_select(string query, int count)
     {
         await using var node = await StartAsync();

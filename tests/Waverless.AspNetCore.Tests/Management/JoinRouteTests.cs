@@ -38,6 +38,7 @@ public sealed class JoinRouteTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.JoinRefused)]
     public async Task A_token_is_good_after_a_restart_of_the_node_that_gave_it_and_only_once()
     {
         await using var cluster = await StartAsync(2, (WebCluster.KeepsData, "yes"));
@@ -62,6 +63,7 @@ public sealed class JoinRouteTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.JoinRefused)]
     public async Task Tokens_that_are_wrong_or_too_old_or_for_others_are_refused_by_their_names()
     {
         await using var cluster = await StartAsync(2);

@@ -122,6 +122,7 @@ public sealed class LeaveRouteTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task It_is_not_for_other_sites()
     {
         await using var node = await WebNode.StartAsync(_ => { });

@@ -133,6 +133,7 @@ public sealed class MaintenanceRoutesTests : IDisposable
     [Theory]
     [InlineData(Check)]
     [InlineData(Backups)]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task They_are_not_for_other_sites(string path)
     {
         await using var node = await StartAsync();

@@ -6,6 +6,7 @@ namespace Waverless.AspNetCore.Management;
 public sealed class PartitionChangeTests
 {
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task A_cluster_rejects_an_upload_that_would_miss_data_on_any_of_its_nodes()
     {
         await using var cluster = await WebCluster.StartAsync(3);

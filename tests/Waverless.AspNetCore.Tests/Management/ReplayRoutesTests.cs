@@ -107,6 +107,7 @@ public sealed class ReplayRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task A_dry_run_tells_what_it_would_commit_and_has_no_effect()
     {
         await using var node = await StartAsync();
@@ -145,6 +146,7 @@ public sealed class ReplayRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task An_invocation_runs_again_with_another_input()
     {
         await using var node = await StartAsync();
@@ -163,6 +165,7 @@ public sealed class ReplayRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task All_failures_of_a_function_run_again_once_it_is_mended()
     {
         await using var node = await StartAsync();

@@ -18,6 +18,7 @@ public sealed class SensitiveDataTests
     private sealed record Session(string User, [Sensitive] string Token);
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Sensitive_fields_are_not_in_the_history()
     {
         await using var node = await WebNode.StartAsync(w =>

@@ -20,6 +20,7 @@ public sealed class SignInTests
     [InlineData(Session, "wrong", 401)]
     [InlineData(Session, null, 401)]
     [InlineData("/app/it", "right", 401)]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task A_fallback_policy_leaves_health_open_and_keys_valid(
         string path,
         string? key,
@@ -53,6 +54,7 @@ public sealed class SignInTests
     [InlineData("/metrics", "monitor", 200)]
     [InlineData("/metrics", "operator", 200)]
     [InlineData("/metrics", "customer", 401)]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task Functions_management_and_metrics_have_policies_of_their_own(
         string path,
         string? user,
@@ -80,6 +82,7 @@ public sealed class SignInTests
     [InlineData("Sec-Fetch-Site", "cross-site", 403)]
     [InlineData("Origin", "https://evil.example", 403)]
     [InlineData("Origin", "https://node.example", 200)]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task A_page_of_another_site_cannot_use_the_sign_in(
         string header,
         string value,

@@ -57,6 +57,7 @@ public sealed class StoreRoutesTests
     [InlineData("POST", "/triggers/pause")]
     [InlineData("POST", "/triggers/resume")]
     [InlineData("GET", "/statistics")]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task They_are_not_for_other_sites(string method, string path)
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));

@@ -13,6 +13,7 @@ public sealed class TriggerRoutesTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task All_nodes_wait_also_those_that_were_away_or_join_later()
     {
         await using var cluster = await WebCluster.StartAsync(
@@ -72,6 +73,7 @@ public sealed class TriggerRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task One_node_can_wait_alone_until_the_cluster_is_told_something()
     {
         await using var cluster = await WebCluster.StartAsync(2, (WebCluster.KeepsData, "yes"));

@@ -42,6 +42,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task A_truncated_zip_is_refused_and_the_running_version_stays()
     {
         await using var node = await NodeAsync();
@@ -59,6 +60,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Every_reason_of_a_rejection_is_named()
     {
         await using var node = await NodeAsync();
@@ -75,6 +77,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Each_defect_of_a_manifest_is_named_with_its_place()
     {
         await using var node = await NodeAsync();
@@ -91,6 +94,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task What_no_runtime_runs_is_refused()
     {
         await using var node = await NodeAsync();
@@ -101,6 +105,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task A_reserved_name_is_refused()
     {
         await using var node = await NodeAsync();
@@ -111,6 +116,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Of_several_apps_none_is_deployed_when_one_cannot_be_read()
     {
         await using var node = await NodeAsync();
@@ -128,6 +134,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Of_several_apps_those_before_a_rejected_one_are_named()
     {
         await using var node = await NodeAsync();
@@ -147,6 +154,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task An_upload_above_the_limit_is_too_large_with_and_without_a_length()
     {
         await using var node = await NodeAsync(http => http.UploadBytesMax = 10_000);
@@ -166,6 +174,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task A_zip_above_its_own_limit_is_too_large()
     {
         await using var node = await NodeAsync(http =>
@@ -187,6 +196,7 @@ public sealed class UploadTests
     [InlineData("--b--\r\n")]
     [InlineData("--other\r\n")]
     [InlineData("")]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task A_malformed_multipart_body_is_refused(string body)
     {
         await using var node = await NodeAsync();
@@ -201,6 +211,7 @@ public sealed class UploadTests
     [InlineData("multipart/mixed; boundary=b", 415, "not_multipart")]
     [InlineData(null, 415, "not_multipart")]
     [InlineData("multipart/form-data", 400, "upload_invalid")]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task Another_media_type_is_refused(string? type, int status, string code)
     {
         await using var node = await NodeAsync();
@@ -211,6 +222,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task The_same_app_twice_in_one_upload_is_refused()
     {
         await using var node = await NodeAsync();
@@ -224,6 +236,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task A_web_page_that_posts_a_form_to_localhost_deploys_nothing()
     {
         await using var node = await NodeAsync();
@@ -245,6 +258,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task A_page_whose_host_name_was_given_this_address_deploys_nothing()
     {
         await using var node = await NodeAsync();

@@ -13,6 +13,7 @@ public sealed class ViewRoutesTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task The_overview_tells_how_everything_is()
     {
         await using var node = await StartAsync();
@@ -175,6 +176,7 @@ public sealed class ViewRoutesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Any_function_can_be_tried_and_its_failure_is_an_answer()
     {
         await using var node = await StartAsync();

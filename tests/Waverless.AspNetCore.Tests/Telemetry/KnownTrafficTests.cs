@@ -10,6 +10,7 @@ public sealed class KnownTrafficTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Each_call_is_counted_once_by_how_it_ended()
     {
         await using var node = await WebNode.StartAsync(w =>
@@ -69,6 +70,7 @@ public sealed class KnownTrafficTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task Dead_letters_that_went_are_not_reported_any_more()
     {
         await using var node = await WebNode.StartAsync(w =>

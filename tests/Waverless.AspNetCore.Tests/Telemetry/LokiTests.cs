@@ -15,6 +15,7 @@ namespace Waverless.AspNetCore.Telemetry;
 public sealed class LokiTests
 {
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task Lines_arrive_in_streams_with_few_labels_and_name_their_trace()
     {
         var before = DateTimeOffset.UtcNow;
@@ -43,6 +44,7 @@ public sealed class LokiTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task While_Loki_has_too_much_to_do_lines_wait_and_then_arrive_once()
     {
         await using var loki = await Receiver.StartAsync();
@@ -121,6 +123,7 @@ public sealed class LokiTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task Words_are_found_in_the_line_as_they_were_said()
     {
         const string Said = "Zürich can't <wait> 😀";

@@ -51,6 +51,7 @@ public sealed class MetricsRouteTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task Who_may_not_view_the_node_is_refused_unless_everybody_may()
     {
         static void Demand(WaverlessHttpOptions options)

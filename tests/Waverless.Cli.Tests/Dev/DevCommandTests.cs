@@ -68,6 +68,7 @@ public sealed class DevCommandTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessOutput)]
     public async Task A_program_that_does_not_start_is_told_with_its_file_and_the_old_version_stays()
     {
         var python = Terminal.OfProcess().FindProgram("python3");

@@ -17,6 +17,7 @@ public sealed class ToolCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        NodeLog.Expect(Faults.Peers);
         var settings = new Dictionary<string, string?>
         {
             ["Waverless:Transport"] = "Tcp",

@@ -39,6 +39,7 @@ public sealed class ClusterDeadLetterTests
         Enumerable.Range(0, Apps).Select(i => $"app-{i:d2}");
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void They_are_listed_in_pages_whoever_is_asked() =>
         Run(async () =>
         {
@@ -63,6 +64,7 @@ public sealed class ClusterDeadLetterTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void Each_runs_again_or_goes_and_so_do_all_that_match() =>
         Run(async () =>
         {
@@ -92,6 +94,7 @@ public sealed class ClusterDeadLetterTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_node_that_is_there_and_does_not_answer_is_no_empty_list() =>
         Run(async () =>
         {

@@ -150,6 +150,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DeploymentFailed)]
     public void A_node_whose_disk_was_full_gets_the_version_once_there_is_room()
     {
         var sim = new ClusterSim { Depots = true };
@@ -201,6 +202,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void A_version_whose_deployment_has_died_is_started_by_the_node_that_deploys_it_again()
     {
         var sim = new ClusterSim { Depots = true };
@@ -257,6 +259,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void What_a_deployment_has_left_whose_node_died_is_removed()
     {
         var sim = new ClusterSim { Depots = true };
@@ -275,6 +278,7 @@ public sealed class ClusterDeploymentTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void What_a_deployment_has_left_is_removed_also_if_nobody_deploys_for_long()
     {
         var sim = new ClusterSim { Depots = true };

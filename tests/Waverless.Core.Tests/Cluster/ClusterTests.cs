@@ -268,6 +268,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
     public void Events_on_their_way_between_nodes_survive_the_death_of_either()
     {
         for (var seed = 1; seed <= 20; seed++)

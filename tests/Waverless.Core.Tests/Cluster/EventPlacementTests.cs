@@ -138,6 +138,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void A_function_that_fails_after_its_limit_is_tried_again_then()
     {
         var sim = new ClusterSim(nodes: 4);
@@ -289,6 +290,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void A_runner_that_is_cut_off_is_replaced_and_its_late_commit_does_nothing()
     {
         for (var seed = 1; seed <= 10; seed++)
@@ -344,6 +346,7 @@ public sealed class EventPlacementTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_function_that_fails_elsewhere_uses_up_its_attempts()
     {
         var sim = new ClusterSim(nodes: 4);

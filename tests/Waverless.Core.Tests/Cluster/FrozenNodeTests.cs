@@ -14,6 +14,7 @@ public sealed class FrozenNodeTests
         _sim.Network.SilenceTimeout!.Value + OwnerRequestLimits.ReachTimeout;
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void Calls_to_a_frozen_node_share_one_budget_for_all_their_tries() =>
         Run(
             async (caller, home) =>

@@ -10,6 +10,7 @@ public sealed class ReplacedNodeTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [ExpectsLog(LogId.NodeReplaced)]
     public void A_replaced_process_serves_nothing_and_names_the_fix(uint id)
     {
         var sim = new ClusterSim();
@@ -41,6 +42,7 @@ public sealed class ReplacedNodeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [ExpectsLog(LogId.EventFailed, LogId.NodeReplaced, LogId.DataMissing)]
     public void A_replaced_process_runs_no_more_events(bool movesPartitions)
     {
         var sim = new ClusterSim
@@ -68,6 +70,7 @@ public sealed class ReplacedNodeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.NodeReplaced)]
     public void A_commit_that_ends_after_the_replacement_starts_no_event()
     {
         var sim = new ClusterSim();
@@ -91,6 +94,7 @@ public sealed class ReplacedNodeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DataMissing, LogId.NodeReplaced)]
     public void A_replaced_process_does_not_register_again()
     {
         var sim = new ClusterSim { Moves = true };

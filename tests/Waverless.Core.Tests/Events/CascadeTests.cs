@@ -97,6 +97,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void Failures_count_and_do_not_keep_the_waiter()
     {
         _sim.App("app")
@@ -198,6 +199,7 @@ public sealed class CascadeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DeadLetter)]
     public void An_endless_cycle_ends_at_the_depth_limit_with_a_dead_letter()
     {
         AddChain(until: int.MaxValue);

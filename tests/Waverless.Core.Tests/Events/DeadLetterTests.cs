@@ -49,6 +49,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void They_are_listed_in_pages_and_by_what_they_are() =>
         _sim.Run(async () =>
         {
@@ -87,6 +88,7 @@ public sealed class DeadLetterTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_replay_runs_the_event_once_with_all_its_attempts_and_its_identity() =>
         _sim.Run(async () =>
         {
@@ -108,6 +110,7 @@ public sealed class DeadLetterTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_replay_that_fails_is_a_dead_letter_again_with_its_whole_history() =>
         _sim.Run(async () =>
         {
@@ -126,6 +129,7 @@ public sealed class DeadLetterTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_crash_around_a_replay_neither_loses_nor_doubles_the_event(bool written) =>
         _sim.Run(async () =>
         {
@@ -155,6 +159,7 @@ public sealed class DeadLetterTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void What_is_dropped_is_gone_and_the_rest_stays() =>
         _sim.Run(async () =>
         {
@@ -169,6 +174,7 @@ public sealed class DeadLetterTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void They_expire_after_their_retention_also_after_a_restart()
     {
         _sim.Settings = new() { DeadLetters = new() { Retention = TimeSpan.FromSeconds(20) } };
@@ -187,6 +193,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionSuspended)]
     public void At_their_bound_functions_that_fail_wait_and_nothing_is_lost()
     {
         _sim.Settings = new()
@@ -232,6 +239,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionSuspended)]
     public void After_a_restart_at_the_bound_no_event_is_lost()
     {
         _sim.Settings = new()
@@ -258,6 +266,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.EventFailed, LogId.DeadLetter)]
     public void A_store_that_refuses_leaves_everything_as_it_was() =>
         _sim.Run(async () =>
         {

@@ -36,6 +36,7 @@ public sealed class EventMetricsTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.EventParked)]
     public void Depth_and_age_of_dead_letters_parked_events_and_failures_are_measured()
     {
         var sim = new Sim();

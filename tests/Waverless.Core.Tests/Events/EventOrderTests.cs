@@ -188,6 +188,7 @@ public sealed class EventOrderTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [ExpectsLog(LogId.EventFailed)]
     public void Spilled_events_of_many_keys_all_run_although_some_fail(int seed)
     {
         var sim = new Sim(seed) { Settings = new() { Events = Tiny } };

@@ -11,6 +11,7 @@ public sealed class EventRecoveryTests
     private readonly Sim _sim = new();
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void Ready_and_due_events_left_by_a_crash_run_once_each_and_in_order()
     {
         var healthy = false;
@@ -112,6 +113,7 @@ public sealed class EventRecoveryTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void Atomic_effects_happen_once_across_crashes(int seed)
     {
         var sim = new Sim(seed)

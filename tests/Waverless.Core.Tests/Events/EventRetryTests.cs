@@ -12,6 +12,7 @@ public sealed class EventRetryTests
     private readonly Sim _sim = new();
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_failing_event_is_tried_five_times_with_growing_pauses_then_buried()
     {
         var times = new List<DateTimeOffset>();
@@ -48,6 +49,7 @@ public sealed class EventRetryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_poison_key_holds_up_its_own_events_and_nobody_elses()
     {
         var order = new List<string>();
@@ -85,6 +87,7 @@ public sealed class EventRetryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionMissing)]
     public void An_event_whose_function_is_gone_is_buried_with_that_reason()
     {
         var app = _sim.App("app");
@@ -206,6 +209,7 @@ public sealed class EventRetryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void More_retries_than_memory_holds_all_come_to_their_end()
     {
         _sim.Settings = new()
@@ -232,6 +236,7 @@ public sealed class EventRetryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void An_invocation_that_times_out_costs_an_attempt()
     {
         var attempts = 0;

@@ -14,6 +14,7 @@ public sealed class FailureHandlerTests
     [Theory]
     [InlineData(PoisonPolicy.DeadLetter)]
     [InlineData(PoisonPolicy.Park)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.EventParked)]
     public void A_handler_gets_the_failed_event(PoisonPolicy policy)
     {
         AddApps(policy);
@@ -38,6 +39,7 @@ public sealed class FailureHandlerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void The_dead_letter_and_the_message_are_one_commit(bool after)
     {
         AddApps(PoisonPolicy.DeadLetter);
@@ -74,6 +76,7 @@ public sealed class FailureHandlerTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_handler_that_fails_starts_no_other()
     {
         _isBroken = true;

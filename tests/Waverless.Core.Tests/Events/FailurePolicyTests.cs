@@ -11,6 +11,7 @@ public sealed class FailurePolicyTests
     private readonly Sim _sim = new();
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_function_has_the_attempts_and_pauses_that_it_asks_for()
     {
         var times = new List<DateTimeOffset>();
@@ -51,6 +52,7 @@ public sealed class FailurePolicyTests
     [InlineData(InvocationStatus.Trapped, 1, ErrorClass.Trapped)]
     [InlineData(InvocationStatus.StackExhausted, 1, ErrorClass.Trapped)]
     [InlineData(InvocationStatus.Failed, 4, ErrorClass.Failed)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void Failures_of_each_class_have_their_own_attempts(
         InvocationStatus status,
         int expected,
@@ -92,6 +94,7 @@ public sealed class FailurePolicyTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void The_history_keeps_the_first_error_and_the_last_ones()
     {
         var attempt = 0;

@@ -128,6 +128,7 @@ public sealed class LaneBytesTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void At_it_no_event_is_begun_that_could_have_to_wait()
     {
         _sim.App("app")

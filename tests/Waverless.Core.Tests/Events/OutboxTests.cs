@@ -81,6 +81,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.BookkeepingFailed)]
     public void A_target_that_refuses_for_a_while_gets_everything_in_the_end()
     {
         AddApps();

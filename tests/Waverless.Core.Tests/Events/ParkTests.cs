@@ -45,6 +45,7 @@ public sealed class ParkTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
     public void Later_events_of_the_key_wait_and_go_on_in_order_when_it_is_resumed(bool restart) =>
         _sim.Run(async () =>
         {
@@ -80,6 +81,7 @@ public sealed class ParkTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
     public void When_it_is_dropped_the_later_ones_go_on() =>
         _sim.Run(async () =>
         {
@@ -94,6 +96,7 @@ public sealed class ParkTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
     public void One_that_fails_again_is_parked_again() =>
         _sim.Run(async () =>
         {
@@ -108,6 +111,7 @@ public sealed class ParkTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.EventParked)]
     public void Beyond_the_bound_on_parked_events_they_become_dead_letters()
     {
         _sim.Settings = new() { Events = new() { ParkedMax = 2 } };

@@ -20,6 +20,7 @@ public sealed class PoisonBacklogTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [ExpectsLog(LogId.EventFailed)]
     public void Other_keys_run_while_thousands_wait_behind_a_poison_event(bool restart)
     {
         var healthy = false;
@@ -86,6 +87,7 @@ public sealed class PoisonBacklogTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [ExpectsLog(LogId.EventFailed)]
     public void Whatever_fails_and_waits_each_event_runs_once_and_in_the_order_of_its_key(int seed)
     {
         var sim = new Sim(seed) { Settings = _sim.Settings };

@@ -17,6 +17,7 @@ public sealed class WindowKeysTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [ExpectsLog(LogId.EventFailed, LogId.BatchFailed)]
     public void Every_event_of_a_few_keys_ends_once_and_in_its_keys_order(int seed)
     {
         var sim = new Sim(seed);

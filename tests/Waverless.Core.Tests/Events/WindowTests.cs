@@ -80,6 +80,7 @@ public sealed class WindowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void Only_the_failed_event_and_later_ones_of_its_key_run_again()
     {
         var failed = false;
@@ -130,6 +131,7 @@ public sealed class WindowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.BatchFailed)]
     public void A_window_that_fails_as_a_whole_runs_again_one_by_one_and_costs_no_attempt()
     {
         App(
@@ -170,6 +172,7 @@ public sealed class WindowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused)]
     public void A_window_that_finds_no_room_loses_no_attempt_and_no_order()
     {
         App(10, 50, (_, _) => Task.CompletedTask);
@@ -193,6 +196,7 @@ public sealed class WindowTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [ExpectsLog(LogId.EventFailed, LogId.BatchFailed)]
     public void Effects_of_atomic_windows_happen_once_across_failures_and_crashes(int seed)
     {
         var sim = new Sim(seed) { Settings = new() { Events = new() { LaneMemoryMax = 16 } } };

@@ -20,6 +20,7 @@ public sealed class HistoryRecorderTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void Each_attempt_of_an_event_is_one_entry_with_its_cause()
     {
         _sim.App("app")

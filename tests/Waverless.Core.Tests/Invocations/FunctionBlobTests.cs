@@ -69,6 +69,7 @@ public sealed class FunctionBlobTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_function_that_fails_leaves_nothing_and_a_blob_that_it_replaced_stays()
     {
         AddCut(async call =>

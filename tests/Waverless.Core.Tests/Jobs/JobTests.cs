@@ -87,6 +87,7 @@ public sealed class JobTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_failing_job_shows_its_error_and_can_be_replayed()
     {
         AddApp();
@@ -238,6 +239,7 @@ public sealed class JobTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void Long_texts_are_cut_and_long_results_are_not_kept()
     {
         var length = JobLimits.ResultBytesMax;

@@ -60,6 +60,7 @@ public sealed class LockLeaseTests
     [Theory]
     [InlineData(CommitMode.Atomic)]
     [InlineData(CommitMode.Immediate)]
+    [ExpectsLog(LogId.ExpiryRefused)]
     public void A_function_that_lost_its_lock_writes_nothing(CommitMode mode)
     {
         _sim.App("app")

@@ -6,6 +6,7 @@ namespace Waverless.Simulation;
 /// <summary>
 /// With an injected clock, scheduler and random generator, a seed always gives the same result.
 /// </summary>
+[ExpectsLog(Faults.Store, LogId.EventFailed)]
 public sealed class DeterminismTests
 {
     [Theory]

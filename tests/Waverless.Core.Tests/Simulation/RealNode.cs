@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Concurrency;
 using Waverless.Nodes;
 using Waverless.Storage;
@@ -26,7 +25,7 @@ internal sealed class RealNode : IAsyncDisposable
                 Scheduler = TaskScheduler.Default,
                 Random = new Random(1),
                 Meters = new TestMeters(),
-                Loggers = NullLoggerFactory.Instance,
+                Loggers = new CheckedLoggers(),
             }
         );
     }

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -30,7 +29,7 @@ internal sealed class SimNode
                 Scheduler = _scheduler,
                 Random = new Random(sim.Random.Next()),
                 Meters = sim.Meters,
-                Loggers = NullLoggerFactory.Instance,
+                Loggers = new CheckedLoggers(),
                 Settings = sim.Settings,
                 History = sim.History,
                 Layouts = sim.Layouts,

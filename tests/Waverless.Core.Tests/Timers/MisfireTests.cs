@@ -35,6 +35,7 @@ public sealed class MisfireTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.TimerRunsSkipped)]
     public void A_moment_of_long_ago_is_skipped_where_that_is_asked_for()
     {
         var story = new TimerStory();
@@ -57,6 +58,7 @@ public sealed class MisfireTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.TimerRunsSkipped)]
     public void A_single_moment_of_long_ago_is_skipped_and_gone()
     {
         var story = new TimerStory();

@@ -14,6 +14,7 @@ public sealed class MissingFunctionTests
     private readonly List<string> _ran = [];
 
     [Fact]
+    [ExpectsLog(LogId.FunctionMissing)]
     public void A_missing_function_is_reported_at_the_start()
     {
         var app = AddApp();
@@ -36,6 +37,7 @@ public sealed class MissingFunctionTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_renamed_function_takes_over_timers_messages_and_dead_letters()
     {
         var app = AddApp();

@@ -10,6 +10,7 @@ namespace Waverless.Timers;
 /// answers. With <c>misfire: all</c>, each due time takes effect exactly once and in order. With
 /// other settings, none takes effect twice, and the last one takes effect.
 /// </summary>
+[ExpectsLog(Faults.Store, LogId.EventFailed)]
 public sealed class TimerProperties
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(40);

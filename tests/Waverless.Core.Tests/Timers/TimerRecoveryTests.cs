@@ -52,6 +52,7 @@ public sealed class TimerRecoveryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SweepFailed, LogId.FiringRefused)]
     public void What_the_store_refuses_fires_later()
     {
         var story = new TimerStory();
@@ -75,6 +76,7 @@ public sealed class TimerRecoveryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FiringRefused)]
     public void A_commit_without_an_answer_fires_no_moment_twice()
     {
         var story = new TimerStory();
@@ -162,6 +164,7 @@ public sealed class TimerRecoveryTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.TimerSuspended, LogId.FunctionMissing)]
     public void A_timer_rests_while_its_function_is_not_deployed()
     {
         var story = new TimerStory();

@@ -281,6 +281,7 @@ public sealed class TimerTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void A_failing_run_is_tried_again_for_the_same_moment()
     {
         var story = new TimerStory();

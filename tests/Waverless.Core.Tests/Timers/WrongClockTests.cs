@@ -13,6 +13,7 @@ public sealed class WrongClockTests
     [Theory]
     [InlineData("1s")]
     [InlineData("* * * * * *")]
+    [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
     public void After_a_start_with_the_clock_ahead_timers_go_on_at_once(string when)
     {
         var story = new TimerStory(declare: f => f.Timer(when));
@@ -41,6 +42,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
     public void Moments_that_a_timer_fired_for_ahead_of_time_are_left_out_when_they_come()
     {
         var story = new TimerStory(declare: f => f.Timer("0 3 * * *"));
@@ -68,6 +70,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ClockSetBack)]
     public void A_clock_set_back_while_the_node_runs_stops_no_interval()
     {
         var story = new TimerStory(declare: f => f.Timer("10s"));
@@ -84,6 +87,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ClockSetBack)]
     public void Cron_moments_that_have_passed_already_do_not_run_again_and_health_says_why_they_wait()
     {
         var story = new TimerStory(declare: f => f.Timer("* * * * *"));
@@ -107,6 +111,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.ClockSetBack)]
     public void A_clock_set_back_holds_up_no_retry_and_no_delayed_message()
     {
         var story = new TimerStory();
@@ -179,6 +184,7 @@ public sealed class WrongClockTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
     public void A_crash_while_the_moments_are_set_right_is_made_up_for()
     {
         for (var at = 1; at <= 4; at++)

@@ -13,6 +13,7 @@ public sealed class BankTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [ExpectsLog(Faults.Store, LogId.EventFailed)]
     public void Sixteen_accounts_keep_their_sum_and_each_transfer_happens_once(int seed)
     {
         var sim = new Sim(seed);

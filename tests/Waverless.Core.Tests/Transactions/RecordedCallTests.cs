@@ -55,6 +55,7 @@ public sealed class RecordedCallTests
     [InlineData(CommitMode.Atomic, "app", 1)]
     [InlineData(CommitMode.Immediate, "app", 1)]
     [InlineData(CommitMode.Atomic, "other", 1)]
+    [ExpectsLog(LogId.EventFailed)]
     public void A_later_attempt_of_the_event_gets_it_too(CommitMode mode, string app, int calls)
     {
         AddCaller(
@@ -161,6 +162,7 @@ public sealed class RecordedCallTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void A_rerun_that_calls_otherwise_fails(bool isEvent)
     {
         AddCallee(CommitMode.Atomic);
@@ -203,6 +205,7 @@ public sealed class RecordedCallTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public void What_failed_is_called_again_and_what_is_too_long_as_well()
     {
         var fails = true;

@@ -32,6 +32,7 @@ internal sealed class LiveCluster : IAsyncDisposable
         Action<WaverlessHttpOptions>? http = null
     )
     {
+        NodeLog.Expect(Faults.Peers);
         var cluster = new LiveCluster();
         var ports = FreePorts.Find(nodes);
         for (var node = 1; node <= nodes; node++)

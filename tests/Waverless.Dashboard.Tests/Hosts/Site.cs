@@ -18,6 +18,8 @@ public sealed class Site : IAsyncLifetime
     /// <inheritdoc />
     public async ValueTask InitializeAsync()
     {
+        // The history contains failures, because the order of one buyer cannot be processed.
+        NodeLog.Expect(Faults.Functions);
         _cluster = await LiveCluster.StartAsync(FullRun.Choose(1, 3));
         Client = new HttpClient { BaseAddress = _cluster.Address };
         string[] buyers = ["ada", "grace", "edsger", Markup, Shop.Nobody];

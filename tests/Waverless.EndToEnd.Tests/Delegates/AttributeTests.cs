@@ -49,6 +49,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Messages_start_functions_with_json_and_bad_ones_are_dead_letters()
     {
         await using var host = await DelegateHost.StartAsync();
@@ -119,6 +120,7 @@ public sealed class AttributeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task A_part_that_cannot_be_read_ends_in_a_dead_letter_and_others_go_on()
     {
         await using var host = await DelegateHost.StartAsync();

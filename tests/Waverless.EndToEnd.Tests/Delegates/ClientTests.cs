@@ -10,6 +10,7 @@ namespace Waverless.EndToEnd.Delegates;
 public sealed class ClientTests
 {
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Endpoints_get_values_or_pass_responses_on()
     {
         await using var host = await DelegateHost.StartAsync();
@@ -49,6 +50,7 @@ public sealed class ClientTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Host_code_calls_functions_for_a_user()
     {
         await using var host = await DelegateHost.StartAsync();
@@ -68,6 +70,7 @@ public sealed class ClientTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Failures_are_exceptions_or_results()
     {
         await using var host = await DelegateHost.StartAsync();

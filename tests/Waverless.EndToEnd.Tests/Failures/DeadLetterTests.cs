@@ -66,6 +66,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task They_are_listed_inspected_replayed_after_the_fix_and_dropped()
     {
         await using var node = await StartAsync();
@@ -110,6 +111,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task Lists_go_page_by_page()
     {
         await using var node = await StartAsync();
@@ -136,6 +138,7 @@ public sealed class DeadLetterTests
     [InlineData("POST", "/replay", "filter")]
     [InlineData("POST", "/drop", "filter")]
     [InlineData("POST", "/drop?parked=maybe", "parked")]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task What_is_not_understood_changes_nothing(
         string method,
         string rest,
@@ -152,6 +155,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task A_web_page_can_neither_see_nor_change_them()
     {
         await using var node = await StartAsync();

@@ -11,6 +11,7 @@ public sealed class GuestRetryTests
     [InlineData("{attempts: 3, first: 1ms}", 3)]
     [InlineData("{attempts: 9, first: 1ms, on: {trapped: {attempts: 2}}}", 2)]
     [InlineData("{attempts: 9, first: 1ms, on: {trapped: never}}", 1)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput)]
     public async Task A_trap_is_tried_again_as_the_manifest_says(string retry, int attempts)
     {
         await using var node = await LiveNode.StartAsync(_ => { });

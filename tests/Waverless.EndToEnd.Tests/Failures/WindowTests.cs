@@ -9,6 +9,7 @@ namespace Waverless.EndToEnd.Failures;
 public sealed class WindowTests
 {
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public async Task Events_come_in_windows_and_those_that_fail_come_again()
     {
         var windows = new ConcurrentQueue<int>();

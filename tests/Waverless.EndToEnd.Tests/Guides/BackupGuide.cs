@@ -14,6 +14,7 @@ public sealed class BackupGuide : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task A_node_is_backed_up_restored_and_resumed()
     {
         var ct = TestContext.Current.CancellationToken;

@@ -14,6 +14,7 @@ public sealed class FailuresGuide
     private bool _isFixed;
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task Dead_letters_are_replayed_after_the_fix()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
@@ -43,6 +44,7 @@ public sealed class FailuresGuide
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task A_function_handles_the_failures_of_another()
     {
         await using var host = await GuideHost.StartAsync(waverless =>

@@ -55,6 +55,7 @@ public sealed class WebGuide : IDisposable
         );
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public Task Management_asks_for_a_key() =>
         RunAsync(
             Keys,
@@ -70,6 +71,7 @@ public sealed class WebGuide : IDisposable
         );
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public Task A_role_bounds_what_a_key_may() =>
         RunAsync(
             Roles,

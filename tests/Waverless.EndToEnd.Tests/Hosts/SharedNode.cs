@@ -13,7 +13,17 @@ public sealed class SharedNode : IAsyncLifetime
         _node ?? throw new InvalidOperationException("The node has not started.");
 
     /// <inheritdoc />
-    public async ValueTask InitializeAsync() => _node = await LiveNode.StartAsync();
+    public async ValueTask InitializeAsync()
+    {
+        // Many tests upload broken packages to this node, or guests that trap.
+        NodeLog.Expect(
+            LogId.UploadRejected,
+            LogId.FunctionOutput,
+            LogId.EventFailed,
+            LogId.DeadLetter
+        );
+        _node = await LiveNode.StartAsync();
+    }
 
     /// <inheritdoc />
     public async ValueTask DisposeAsync()

@@ -81,6 +81,7 @@ public sealed class IdempotencyKeyTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_failure_is_not_remembered()
     {
         await using var node = await _bank.StartAsync();

@@ -27,6 +27,7 @@ public sealed class BacklogTests
         ended.Wait(TestContext.Current.CancellationToken);
 
         Assert.Empty(node.Log.Of(LogLevel.Error));
+        ended.Reset(int.MaxValue);
         await node.UntilAsync(200, "pile/push", "again");
     }
 

@@ -46,6 +46,7 @@ public sealed class SharedKeyTests
     [Theory]
     [InlineData("commit: atomic\n", "'set' has 'commit: atomic'")]
     [InlineData("", "requests Get, Set, Delete, but 'shop' shares Get, Set")]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task What_can_never_work_is_refused_when_it_is_uploaded(
         string setting,
         string expected

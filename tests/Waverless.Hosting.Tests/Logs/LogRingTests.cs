@@ -35,6 +35,7 @@ public sealed class LogRingTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.None)]
     public void A_long_text_is_cut_and_an_exception_is_kept()
     {
         var failure = new InvalidOperationException(new string('y', 2 * LogRing.TextCharsMax));

@@ -10,6 +10,7 @@ namespace Waverless.Hosting.Logs;
 public sealed class ReplacedLoggingTests
 {
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task It_works_after_the_providers_were_cleared()
     {
         await using var node = await StartAsync(services =>
@@ -22,6 +23,7 @@ public sealed class ReplacedLoggingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task It_works_once_with_another_library_in_the_place_of_the_logging(bool passesOn)
     {
         await using var node = await StartAsync(services =>

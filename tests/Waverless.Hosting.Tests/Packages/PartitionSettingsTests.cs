@@ -52,6 +52,7 @@ public sealed class PartitionSettingsTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.PackageFileFailed)]
     public async Task A_damaged_file_does_not_prevent_a_start()
     {
         Write(16);

@@ -28,6 +28,7 @@ public sealed class StoredWorkflowTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.TriggersPaused)]
     public async Task Workflows_continue_from_a_backup()
     {
         await WaitingWorkflows.WriteAsync(

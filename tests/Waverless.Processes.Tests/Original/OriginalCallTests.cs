@@ -151,6 +151,7 @@ public sealed class OriginalCallTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public async Task An_event_whose_function_never_answers_runs_again_at_the_limit()
     {
         await using var original = await OriginalNode.StartAsync(

@@ -33,6 +33,7 @@ public sealed class OriginalHostileTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessStartFailed)]
     public async Task Another_app_is_named_and_refused()
     {
         await using var original = await OriginalNode.StartAsync();

@@ -26,6 +26,8 @@ internal sealed class OriginalNode : IAsyncDisposable
         Action<ProcessOptions>? configure = null
     )
     {
+        // The test acts as the process, and closes its connection before the node stops.
+        NodeLog.Expect(LogId.ProcessEnded);
         var original = new OriginalNode();
         original.WriteJava();
         var manifest = Encoding.UTF8.GetBytes(

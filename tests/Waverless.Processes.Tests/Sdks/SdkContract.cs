@@ -9,6 +9,7 @@ namespace Waverless.Processes.Sdks;
 
 /// <summary>Tests that all SDKs must pass with a real node.</summary>
 /// <typeparam name="TApp">The test functions in the language of the SDK.</typeparam>
+[ExpectsLog(LogId.FunctionOutput)]
 public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     where TApp : SdkApp
 {

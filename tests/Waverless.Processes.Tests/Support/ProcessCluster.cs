@@ -25,6 +25,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     public ProcessCluster(AppPackage package)
     {
+        NodeLog.Expect(Faults.Peers);
         foreach (var (path, content) in package.Files)
         {
             var file = Path.Combine(_folder, "apps", package.Manifest.Name, path);

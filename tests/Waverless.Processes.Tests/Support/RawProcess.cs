@@ -17,6 +17,8 @@ internal sealed class RawProcess : IAsyncDisposable
 
     public static async Task<RawProcess> StartAsync(Action<ProcessOptions>? configure = null)
     {
+        // The test acts as the process, and closes its connection before the node stops.
+        NodeLog.Expect(LogId.ProcessEnded);
         var raw = new RawProcess();
         var script = $"""
             cd '{raw._folder}'

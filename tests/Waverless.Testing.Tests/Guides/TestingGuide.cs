@@ -45,6 +45,7 @@ public sealed class TestingGuide
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.FunctionThrew)]
     public async Task A_mail_is_sent_again_when_the_mail_server_is_back()
     {
         var mails = new BrokenMailServer { Failures = 2 };
@@ -60,6 +61,7 @@ public sealed class TestingGuide
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task A_mail_that_cannot_be_sent_becomes_a_dead_letter()
     {
         var mails = new BrokenMailServer { Failures = int.MaxValue };
@@ -90,6 +92,7 @@ public sealed class TestingGuide
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public async Task Orders_survive_random_failures()
     {
         await TestFaults.RepeatAsync(

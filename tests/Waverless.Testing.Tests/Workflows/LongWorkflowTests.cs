@@ -140,6 +140,7 @@ public sealed class LongWorkflowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Events_beyond_a_full_history_become_dead_letters()
     {
         await using var flow = await FlowHost.StartAsync(

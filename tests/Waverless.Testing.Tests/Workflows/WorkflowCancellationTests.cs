@@ -12,6 +12,7 @@ public sealed class WorkflowCancellationTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed)]
     public async Task A_call_that_is_under_way_ends_first_and_is_compensated()
     {
         await using var flow = await FlowHost.StartAsync(

@@ -83,6 +83,7 @@ public sealed class WorkflowFailureTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task A_called_function_is_retried_with_its_own_settings()
     {
         var attempts = 0;

@@ -23,6 +23,7 @@ public sealed class AnswerTests
     private readonly AnswerShapes _shapes = new();
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task Every_answer_has_the_shape_that_is_described()
     {
         await using (var node = await StartAsync())

@@ -9,6 +9,7 @@ namespace Waverless.AspNetCore.Management.Api;
 public sealed partial class RoleTests
 {
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused, LogId.UploadRejected, LogId.MoreRequestsRefused)]
     public async Task Each_role_opens_what_the_description_says()
     {
         await using var node = await WebNode.StartAsync(
@@ -48,6 +49,7 @@ public sealed partial class RoleTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
     public async Task Without_a_key_no_route_tells_or_does_anything_where_keys_are_demanded()
     {
         await using var node = await WebNode.StartAsync(
@@ -81,6 +83,7 @@ public sealed partial class RoleTests
     [InlineData("Origin", "https://evil.example")]
     [InlineData("Origin", "null")]
     [InlineData("Sec-Fetch-Site", "cross-site")]
+    [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
     public async Task No_route_serves_another_site(string header, string value)
     {
         await using var node = await WebNode.StartAsync(_ => { });
@@ -95,6 +98,7 @@ public sealed partial class RoleTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task Without_a_key_this_machine_has_the_role_that_is_set()
     {
         await using var node = await WebNode.StartAsync(

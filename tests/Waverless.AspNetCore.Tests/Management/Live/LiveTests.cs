@@ -12,6 +12,7 @@ public sealed class LiveTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task The_log_has_what_functions_say_with_their_invocations()
     {
         await using var node = await StartAsync();
@@ -29,6 +30,7 @@ public sealed class LiveTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task The_log_is_told_since_a_time_or_since_the_answer_before()
     {
         await using var node = await StartAsync();
@@ -67,6 +69,7 @@ public sealed class LiveTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task The_log_is_followed_line_by_line_on_all_nodes()
     {
         await using var node = await StartAsync();
@@ -84,6 +87,7 @@ public sealed class LiveTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Deployments_and_failures_are_told_beside_the_overview()
     {
         await using var node = await StartAsync();

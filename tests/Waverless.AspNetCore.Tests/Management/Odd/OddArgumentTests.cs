@@ -58,6 +58,7 @@ public sealed partial class OddArgumentTests
     private int _parameters;
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew, LogId.UploadRejected)]
     public async Task Each_is_answered_or_refused_with_a_reason()
     {
         await using var node = await WebNode.StartAsync(w =>

@@ -7,6 +7,7 @@ namespace Waverless.AspNetCore.Management.Odd;
 public sealed class WrongKeyTests
 {
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused, LogId.MoreRequestsRefused)]
     public async Task Thousands_of_wrong_keys_leave_the_log_to_others()
     {
         await using var node = await WebNode.StartAsync(

@@ -68,6 +68,7 @@ public sealed class ReplayAllTests
     [InlineData("dead-letters/drop?limit=1")]
     [InlineData("dead-letters/drop?app=app&limit=1")]
     [InlineData("dead-letters/drop?node=1")]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
     public async Task A_filter_that_selects_nothing_is_none(string path)
     {
         await using var node = await StartAsync();

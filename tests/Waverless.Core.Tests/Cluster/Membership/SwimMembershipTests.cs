@@ -87,6 +87,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void Both_sides_of_a_partition_go_on_and_come_together_again()
     {
         Meet(
@@ -107,6 +108,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void A_frozen_process_is_counted_out_and_comes_back_as_the_same_life()
     {
         Meet(
@@ -156,6 +158,7 @@ public sealed class SwimMembershipTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.NodeReplaced)]
     public void Of_two_processes_with_one_id_the_later_one_stays_and_the_other_is_told()
     {
         Meet(

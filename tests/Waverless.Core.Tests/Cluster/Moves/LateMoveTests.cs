@@ -9,6 +9,7 @@ public sealed class LateMoveTests
     private const uint Target = 3;
 
     [Fact]
+    [ExpectsLog(LogId.MoveFailed, LogId.SuspicionRefuted)]
     public void A_node_that_has_left_gets_no_shards_from_an_earlier_move()
     {
         var sim = new ClusterSim(nodes: 2) { Moves = true };

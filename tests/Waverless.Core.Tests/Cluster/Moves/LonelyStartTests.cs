@@ -8,6 +8,7 @@ public sealed class LonelyStartTests
     private const int Apps = 40;
 
     [Fact]
+    [ExpectsLog(LogId.MapUnreachable, LogId.NodesAwaited)]
     public void It_is_up_soon_however_many_apps_it_has_and_serves_them_when_it_can()
     {
         var sim = new ClusterSim { Moves = true };

@@ -15,6 +15,7 @@ public sealed class LostDataTests
     private const int Apps = 40;
 
     [Fact]
+    [ExpectsLog(LogId.MoveFailed, LogId.MapRestored)]
     public void Nodes_put_the_map_back_when_the_metadata_has_lost_its_disk()
     {
         var sim = Cluster();
@@ -37,6 +38,7 @@ public sealed class LostDataTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DeploymentRestored, LogId.MapRestored)]
     public void Deployed_apps_are_put_back_when_the_metadata_has_lost_its_disk()
     {
         var sim = Cluster();
@@ -64,6 +66,7 @@ public sealed class LostDataTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.MoveFailed, LogId.MapMerged)]
     public void An_old_map_from_a_backup_of_the_metadata_is_joined_with_the_newer_ones()
     {
         var sim = Cluster();
@@ -88,6 +91,7 @@ public sealed class LostDataTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.MapRestored)]
     public void A_whole_cluster_that_starts_anew_without_its_metadata_waits_for_all_of_its_nodes()
     {
         var sim = Cluster();
@@ -113,6 +117,7 @@ public sealed class LostDataTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DataMissing, LogId.LossAccepted)]
     public void A_worker_that_comes_back_with_an_empty_disk_serves_nothing_and_says_so()
     {
         var sim = Cluster();
@@ -151,6 +156,7 @@ public sealed class LostDataTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [ExpectsLog(LogId.DataMissing)]
     public void A_worker_with_an_old_copy_of_its_disk_says_so(bool hasStartedSince)
     {
         var sim = Cluster();
@@ -185,6 +191,7 @@ public sealed class LostDataTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.LossAccepted)]
     public void Messages_of_a_worker_that_began_anew_arrive()
     {
         var sim = Cluster();
@@ -225,6 +232,7 @@ public sealed class LostDataTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.MoveFailed, LogId.LossAccepted, LogId.CopyKept)]
     public void A_copy_is_kept_while_its_owner_does_not_hold_the_same()
     {
         var sim = Cluster();

@@ -8,6 +8,7 @@ namespace Waverless.Cluster.Moves;
 /// A node crashes at each step of a move under load, and restarts. All acknowledged data must
 /// exist, and each event must have taken effect once.
 /// </summary>
+[ExpectsLog(Faults.Peers, LogId.EventTaskFailed)]
 public sealed class MoveStepTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);

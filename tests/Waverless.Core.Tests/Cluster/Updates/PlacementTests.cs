@@ -36,6 +36,7 @@ public sealed class PlacementTests
         });
 
     [Fact]
+    [ExpectsLog(LogId.RemovingNode)]
     public void A_further_host_with_the_old_code_does_not_take_partitions_back() =>
         _hosts.Run(async () =>
         {

@@ -16,6 +16,7 @@ public sealed class RollingUpdateTests
         SimSeeds.Run(quick: 3, full: 30, UpdateAndRollBack);
 
     [Fact]
+    [ExpectsLog(LogId.DeadLetter, LogId.FunctionAwaited, LogId.FunctionMissing)]
     public void An_event_whose_function_no_host_has_waits_and_then_becomes_a_dead_letter()
     {
         var hosts = new HostsSim();
@@ -36,6 +37,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionAwaited, LogId.FunctionMissing)]
     public void A_waiting_event_runs_when_a_host_with_its_function_starts()
     {
         var hosts = new HostsSim();
@@ -52,6 +54,7 @@ public sealed class RollingUpdateTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void An_event_that_fails_on_another_host_follows_the_retry_settings_of_that_host()
     {
         var hosts = new HostsSim();

@@ -67,6 +67,7 @@ public sealed class NodeViewsTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void A_node_that_does_not_answer_is_named()
     {
         var sim = new ClusterSim();
@@ -87,6 +88,7 @@ public sealed class NodeViewsTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void A_node_that_is_counted_out_is_still_named_until_it_is_back()
     {
         var sim = new ClusterSim();

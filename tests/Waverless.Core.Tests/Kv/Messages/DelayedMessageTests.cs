@@ -150,6 +150,7 @@ public sealed class DelayedMessageTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void One_that_fails_is_retried_and_ends_as_a_dead_letter()
     {
         AddApps();

@@ -96,6 +96,7 @@ public sealed class MessageOnceTests
     }
 
     [Fact]
+    [ExpectsLog(Faults.Store, LogId.EventFailed)]
     public void No_message_is_lost_and_none_doubled_whatever_crashes()
     {
         for (var seed = 1; seed <= 40; seed++)

@@ -86,6 +86,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WarmingFailed)]
     public void An_app_that_cannot_be_warmed_runs_all_the_same()
     {
         App("broken");
@@ -144,6 +145,7 @@ public sealed class WarmKeeperTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.NotWarm)]
     public void A_version_that_cannot_be_warmed_takes_over_all_the_same()
     {
         var app = _sim.App("shop").Function("run", null, _ => _sim.DelayAsync(200));

@@ -1,5 +1,4 @@
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
@@ -35,7 +34,7 @@ internal sealed class ClusterSimNode
         Transport = sim.Network.Join(self.Address, Scheduler);
         Engine = new MemoryStorageEngine(null, disk);
         var database = sim.Database?.For(self);
-        var loggers = NullLoggerFactory.Instance;
+        var loggers = new CheckedLoggers();
         var health = new BackgroundHealth(sim.Loop.Clock, loggers.CreateLogger("Waverless.Events"));
         if (database is not null)
         {

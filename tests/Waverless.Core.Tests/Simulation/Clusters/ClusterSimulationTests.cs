@@ -1,6 +1,7 @@
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>Membership of complete clusters under random faults.</summary>
+[ExpectsLog(Faults.Peers)]
 public sealed class ClusterSimulationTests(ITestOutputHelper output)
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace Waverless.Simulation.Clusters;
 /// Nodes lose their disks or restart with old copies while shards move. At the end, all
 /// acknowledged data must exist, or its node must report that it is missing.
 /// </summary>
+[ExpectsLog(Faults.Peers | Faults.Store, LogId.DataMissing, LogId.MapMerged, LogId.MapRestored)]
 public sealed class DiskStormTests
 {
     private const int Rounds = 6;

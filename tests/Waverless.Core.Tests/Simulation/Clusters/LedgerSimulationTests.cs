@@ -1,6 +1,7 @@
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>Complete nodes under random faults and load.</summary>
+[ExpectsLog(Faults.Peers | Faults.Store)]
 public sealed class LedgerSimulationTests(ITestOutputHelper output)
 {
     [Fact]

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -26,7 +26,7 @@ internal sealed class ManagedFunctions(
             functions,
             new ServiceCollection().BuildServiceProvider(),
             time,
-            NullLogger<ManagedRuntime>.Instance
+            new CheckedLoggers().CreateLogger<ManagedRuntime>()
         );
 
     private AppManifest Spread(AppManifest app) =>

@@ -1,6 +1,7 @@
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>Nodes join, leave and crash under load.</summary>
+[ExpectsLog(Faults.Peers | Faults.Store)]
 public sealed class MoveStormTests(ITestOutputHelper output)
 {
     [Fact]

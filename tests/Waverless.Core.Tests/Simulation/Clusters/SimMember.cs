@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Cluster;
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Messages;
@@ -33,7 +32,7 @@ internal sealed class SimMember : ITransportHandler
                 Scheduler = Scheduler,
                 Random = random,
                 Meters = meters,
-                Loggers = NullLoggerFactory.Instance,
+                Loggers = new CheckedLoggers(),
                 Options = cluster.Options,
             }
         );

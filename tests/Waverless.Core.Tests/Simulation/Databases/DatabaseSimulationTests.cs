@@ -5,6 +5,7 @@ namespace Waverless.Simulation.Databases;
 /// <summary>
 /// Complete nodes whose data is in a shared database, under random faults and load.
 /// </summary>
+[ExpectsLog(Faults.Database | Faults.Peers | Faults.Store)]
 public sealed class DatabaseSimulationTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 200;

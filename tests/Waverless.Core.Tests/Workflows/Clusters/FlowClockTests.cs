@@ -15,6 +15,7 @@ public sealed class FlowClockTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [ExpectsLog(LogId.ClockSetBack)]
     public void A_clock_that_is_set_back_does_not_extend_a_wait(bool isTimeout) =>
         Run(
             flow => isTimeout ? flow.WaitForEvent("never", Pause) : flow.Sleep(Pause),
@@ -28,6 +29,7 @@ public sealed class FlowClockTests
         );
 
     [Fact]
+    [ExpectsLog(LogId.ClockSetBack)]
     public void A_clock_that_was_ahead_does_not_extend_later_pauses() =>
         Run(
             async flow =>

@@ -9,15 +9,18 @@ namespace Waverless.Workflows.Clusters;
 /// Random workflows have the same results and effects on a cluster with faults as on a single node without
 /// faults.
 /// </summary>
+[ExpectsLog(Faults.Functions)]
 public sealed class FlowClusterTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 100;
 
     [Fact]
+    [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void Moves_crashes_and_wrong_clocks_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: false);
 
     [Fact]
+    [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store)]
     public void Failovers_with_a_database_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: true);
 
