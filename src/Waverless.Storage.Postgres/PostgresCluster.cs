@@ -128,7 +128,7 @@ internal sealed class PostgresCluster(
         var own = await Registration.AddAsync(connections, tables, node, time);
         var registry = new PostgresRegistry(connections, own);
         var nodes = await registry.ReadNodesAsync(default);
-        Functions = new FunctionConnections(connections);
+        Functions = new FunctionConnections(connections, _logger);
         var resolver = new LogResolver(connections.Commits, time, _logger);
         return new SharedCluster
         {

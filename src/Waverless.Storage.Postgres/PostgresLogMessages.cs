@@ -92,4 +92,13 @@ internal static partial class PostgresLogMessages
 
     [LoggerMessage(4509, LogLevel.Warning, "'{Key}' is not a setting and has no effect. {Hint}")]
     public static partial void UnknownSetting(ILogger logger, string key, string hint);
+
+    [LoggerMessage(
+        4510,
+        LogLevel.Warning,
+        "Transactions of functions were rolled back and run again, because the node's own statements did "
+            + "not get through the pooler. Each host uses up to {Connections} connections for functions. "
+            + "Give the pooler more server connections than that for all hosts, or lower 'Maximum Pool Size'."
+    )]
+    public static partial void PoolerExhausted(ILogger logger, int connections);
 }

@@ -107,6 +107,7 @@ internal static class LogId
     public const int DatabaseRestored = 4506;
     public const int PreparingThroughPooler = 4507;
     public const int PostgresSettingUnknown = 4509;
+    public const int PoolerExhausted = 4510;
     public const int ManagementRefused = 5000;
     public const int UploadRejected = 5002;
     public const int PackageNotStored = 5003;

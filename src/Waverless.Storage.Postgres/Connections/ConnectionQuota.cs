@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Npgsql;
 using Waverless.Kv;
 
@@ -24,9 +25,13 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
 
     private readonly SemaphoreSlim _free = new(size);
     private readonly ConcurrentStack<Session> _idle = new();
+    private long _succeeded = Stopwatch.GetTimestamp();
     private volatile bool _isDisposed;
 
     public int Size => size;
+
+    /// <summary>Time since work last succeeded, or since the quota was created.</summary>
+    public TimeSpan TimeSinceSuccess => Stopwatch.GetElapsedTime(Volatile.Read(ref _succeeded));
 
     /// <summary>
     /// Whether connections stay open between uses. They are then available even if the application
@@ -110,6 +115,7 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
                 ? idle
                 : await OpenAsync(use.Token).ConfigureAwait(false);
             var result = await work(session, use.Token).ConfigureAwait(false);
+            Volatile.Write(ref _succeeded, Stopwatch.GetTimestamp());
             if (IsKeeping && !use.Token.IsCancellationRequested)
             {
                 _idle.Push(session);

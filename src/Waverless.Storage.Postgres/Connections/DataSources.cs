@@ -16,9 +16,6 @@ internal sealed class DataSources : IAsyncDisposable
     /// <summary>Smallest pool in which the node can commit, renew its lease and load partitions.</summary>
     private const int OwnPoolSizeMin = 4;
 
-    /// <summary>Number of connections for functions if <c>Maximum Pool Size</c> is not set.</summary>
-    private const int FunctionsMaxDefault = 32;
-
     private readonly NpgsqlDataSource[] _owned;
 
     private DataSources(NpgsqlDataSource node, NpgsqlDataSource functions, bool isShared)
@@ -31,7 +28,7 @@ internal sealed class DataSources : IAsyncDisposable
             ? size / 2
             : new NpgsqlConnectionStringBuilder(node.ConnectionString).MaxPoolSize;
         FunctionsMax =
-            !Settings.ShouldSerialize("Maximum Pool Size") ? FunctionsMaxDefault
+            !Settings.ShouldSerialize("Maximum Pool Size") ? null
             : isShared ? size - Math.Min(NodeShare, PostgresConnections.ConnectionsMax)
             : size;
     }
@@ -48,8 +45,8 @@ internal sealed class DataSources : IAsyncDisposable
     /// <summary>Number of connections of <see cref="Node"/> that are available to the node.</summary>
     public int NodeShare { get; }
 
-    /// <summary>Maximum number of connections that functions use at the same time.</summary>
-    public int FunctionsMax { get; }
+    /// <summary>Number of connections for functions. Null if the user has set no pool size.</summary>
+    public int? FunctionsMax { get; }
 
     /// <summary>Creates the node's own pools.</summary>
     /// <param name="settings">The user's settings.</param>

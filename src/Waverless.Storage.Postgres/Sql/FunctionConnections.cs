@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Storage.Postgres.Connections;
 
@@ -7,9 +8,18 @@ namespace Waverless.Storage.Postgres.Sql;
 /// Connections for the SQL of functions. Their number is limited, so that functions that hold a
 /// connection for a long time do not delay commits. Thread-safe.
 /// </summary>
-internal sealed class FunctionConnections(PostgresConnections node) : IDisposable
+internal sealed class FunctionConnections(PostgresConnections node, ILogger logger) : IDisposable
 {
-    private readonly SemaphoreSlim _free = new(node.Sources.FunctionsMax);
+    /// <summary>Number of connections if <c>Maximum Pool Size</c> is not set.</summary>
+    private const int ConnectionsMaxDefault = 32;
+
+    /// <summary>The same behind a pooler, which often has only 15 or 20 connections for all hosts.</summary>
+    private const int PooledConnectionsMaxDefault = 8;
+
+    private const long ReportIntervalMs = 60_000;
+
+    private readonly SemaphoreSlim _free = new(SizeOf(node));
+    private long _nextReport;
 
     /// <summary>The node's own connections to the same database.</summary>
     public PostgresConnections Node => node;
@@ -69,5 +79,22 @@ internal sealed class FunctionConnections(PostgresConnections node) : IDisposabl
         }
     }
 
+    /// <summary>Logs, at most once per minute, that a function had to give way to the node.</summary>
+    public void ReportStarvation()
+    {
+        var (next, now) = (Volatile.Read(ref _nextReport), Environment.TickCount64);
+        if (
+            now >= next
+            && Interlocked.CompareExchange(ref _nextReport, now + ReportIntervalMs, next) == next
+        )
+        {
+            PostgresLogMessages.PoolerExhausted(logger, SizeOf(node));
+        }
+    }
+
     public void Dispose() => _free.Dispose();
+
+    private static int SizeOf(PostgresConnections node) =>
+        node.Sources.FunctionsMax
+        ?? (node.Server.IsPooled ? PooledConnectionsMaxDefault : ConnectionsMaxDefault);
 }

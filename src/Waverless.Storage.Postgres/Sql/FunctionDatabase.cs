@@ -52,9 +52,8 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
         }
 
         // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
-        var node = _connections!.Node;
-        var transaction = _connection.BeginTransaction(node.Server.Isolation);
-        _transaction = new FunctionTransaction(_connection, transaction, node);
+        var transaction = _connection.BeginTransaction(_connections!.Node.Server.Isolation);
+        _transaction = new FunctionTransaction(_connection, transaction, _connections);
         return transaction;
     }
 
@@ -67,6 +66,10 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     {
         if (Interlocked.Exchange(ref _connection, null) is { } connection)
         {
+            _transaction?.Dispose();
+            await (_transaction?.WhenIdle ?? Task.CompletedTask).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
             await _connections!.CloseAsync(connection);
         }
     }
@@ -75,6 +78,7 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
     {
         if (Interlocked.Exchange(ref _connection, null) is { } connection)
         {
+            _transaction?.Dispose();
             _connections!.Close(connection);
         }
     }

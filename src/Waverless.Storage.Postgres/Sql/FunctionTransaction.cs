@@ -13,8 +13,8 @@ namespace Waverless.Storage.Postgres.Sql;
 internal sealed class FunctionTransaction(
     NpgsqlConnection connection,
     NpgsqlTransaction transaction,
-    PostgresConnections node
-) : ISharedTransaction
+    FunctionConnections connections
+) : ISharedTransaction, IDisposable
 {
     /// <summary>
     /// Checks deferred constraints early. If they were checked during the commit, they could wait for
@@ -39,6 +39,8 @@ internal sealed class FunctionTransaction(
     /// determine the outcome.
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
+
+    private StarvationGuard? _guard;
 
     public TransactionFailure? Failure { get; private set; }
 
@@ -69,11 +71,13 @@ internal sealed class FunctionTransaction(
             await using var batch = new NpgsqlBatch(connection, transaction);
             batch.BatchCommands.Add(new NpgsqlBatchCommand(CheckConstraints));
             batch.BatchCommands.Add(new NpgsqlBatchCommand(FindId));
-            batch.BatchCommands.Add(node.AfterFunction.ToStatement(isLocal: true));
+            batch.BatchCommands.Add(connections.Node.AfterFunction.ToStatement(isLocal: true));
             await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
             await reader.ReadAsync().ConfigureAwait(false);
             var hasChanges = !await reader.IsDBNullAsync(0).ConfigureAwait(false);
             await reader.NextResultAsync().ConfigureAwait(false);
+            await reader.DisposeAsync().ConfigureAwait(false);
+            _guard = connections.Node.Server.IsPooled ? new(connections.Node, GiveWay) : null;
             return hasChanges;
         }
         catch (Exception e) when (IsFailure(e))
@@ -85,6 +89,11 @@ internal sealed class FunctionTransaction(
 
     public async ValueTask CommitAsync()
     {
+        if (!TryBeginCommit())
+        {
+            return;
+        }
+
         try
         {
             await SendCommitAsync().ConfigureAwait(false);
@@ -107,8 +116,7 @@ internal sealed class FunctionTransaction(
     /// <summary>Appends an entry to the log and commits the transaction.</summary>
     public async ValueTask<LogOutcome> AppendAsync(LogEntry entry, LogWriter log)
     {
-        // An earlier attempt failed because the partition was moving.
-        if (Failure is not null)
+        if (!TryBeginCommit())
         {
             return LogOutcome.TransactionFailed;
         }
@@ -141,6 +149,44 @@ internal sealed class FunctionTransaction(
         {
             entry.MayBeStored = true;
             return await FindAsync(entry, log).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Ends the wait for the commit. Does not end the transaction.</summary>
+    public void Dispose() => _guard?.Dispose();
+
+    /// <summary>
+    /// Returns false if the transaction has given way, or if an earlier attempt has failed because the
+    /// partition was moving.
+    /// </summary>
+    private bool TryBeginCommit()
+    {
+        _guard?.Dispose();
+        return Failure is null;
+    }
+
+    /// <summary>Frees the pooler's server connection. The function then runs again.</summary>
+    private void GiveWay()
+    {
+        Fail(
+            new TransactionFailure(
+                InvocationStatus.Conflict,
+                "The transaction was rolled back, because the node got no connection from the pooler."
+            )
+        );
+        connections.ReportStarvation();
+        WhenIdle = RollBackAsync();
+
+        async Task RollBackAsync()
+        {
+            try
+            {
+                await transaction.RollbackAsync().ConfigureAwait(false);
+            }
+            catch (Exception e) when (IsFailure(e))
+            {
+                // The database also rolls the transaction back when the connection is lost.
+            }
         }
     }
 
@@ -183,7 +229,7 @@ internal sealed class FunctionTransaction(
         };
         batch.BatchCommands.Add(new NpgsqlBatchCommand(LimitLock));
         batch.BatchCommands.Add(append);
-        if (!node.Server.IsPooled)
+        if (!connections.Node.Server.IsPooled)
         {
             await batch.PrepareAsync().ConfigureAwait(false);
         }
