@@ -88,6 +88,24 @@ internal sealed class PostgresServer : IDisposable
     /// <summary>Makes a standby accept writes.</summary>
     public void Promote() => Run("pg_ctl", $"-D \"{Data}\" -w -t 60 promote");
 
+    /// <summary>Dumps a database to a file on the server, and returns the file's path.</summary>
+    public string Dump(string database)
+    {
+        var file = Path.Combine(Folder, $"{Guid.NewGuid():N}.sql");
+        Run(
+            "pg_dump",
+            $"-h \"{Folder}\" -p {Port} -U postgres --clean --if-exists -f \"{file}\" {database}"
+        );
+        return file;
+    }
+
+    /// <summary>Restores a dump in one transaction. It replaces the tables that it contains.</summary>
+    public void Restore(string file, string database) =>
+        Run(
+            "psql",
+            $"-h \"{Folder}\" -p {Port} -U postgres -X -1 -v ON_ERROR_STOP=1 -f \"{file}\" {database}"
+        );
+
     public void Dispose()
     {
         try

@@ -1,8 +1,11 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
 
@@ -11,6 +14,9 @@ namespace Waverless.Storage.Postgres;
 /// <summary>A host whose data is in PostgreSQL.</summary>
 internal sealed class PostgresHost : IAsyncDisposable
 {
+    /// <summary>Event of the generic host.</summary>
+    public const int HostFailedToStart = 11;
+
     private readonly IHost _host;
 
     private PostgresHost(IHost host) => _host = host;
@@ -33,14 +39,51 @@ internal sealed class PostgresHost : IAsyncDisposable
             configure?.Invoke(waverless);
         });
 
-    private static async Task<PostgresHost> StartAsync(Action<IWaverlessBuilder> configure)
+    public static async Task<PostgresHost> StartAsync(Action<IWaverlessBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(new TestLoggers());
         builder.Services.AddWaverless(configure);
         var host = builder.Build();
-        await host.StartAsync();
+        try
+        {
+            await host.StartAsync();
+        }
+        catch
+        {
+            await ((IAsyncDisposable)host).DisposeAsync();
+            throw;
+        }
+
         return new PostgresHost(host);
+    }
+
+    /// <summary>Starts a host that must refuse to start. Returns its error with all inner exceptions.</summary>
+    public static async Task<string> RefusalAsync(Action<IWaverlessBuilder> configure)
+    {
+        NodeLog.Expect(HostFailedToStart);
+        return (
+            await Assert.ThrowsAsync<ClusterSetupException>(() => StartAsync(configure))
+        ).ToString();
+    }
+
+    /// <summary>The messages that the node has logged.</summary>
+    public List<string> Log =>
+        [.. Services.GetServices<ILoggerProvider>().OfType<TestLoggers>().Single().Messages];
+
+    public ValueTask<InvocationResult> CallAsync(string function, object? input = null) =>
+        Services
+            .GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(
+                new InvocationRequest(function, input is null ? default : SqlDatabase.Json(input))
+            );
+
+    /// <summary>Calls a function that must complete, and returns its response as text.</summary>
+    public async Task<string> TextOfAsync(string function, object? input = null)
+    {
+        var result = await CallAsync(function, input);
+        Assert.True(result.IsCompleted, result.Error);
+        return result.Text;
     }
 
     public IKvStore Store(string app) => Services.GetRequiredKeyedService<IKvStore>(app);
@@ -61,6 +104,8 @@ internal sealed class PostgresHost : IAsyncDisposable
 /// <summary>Writes the log to the output of the current test.</summary>
 internal sealed class TestLoggers : ILoggerProvider, ILogger
 {
+    public ConcurrentQueue<string> Messages { get; } = new();
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public IDisposable? BeginScope<TState>(TState state)
@@ -77,6 +122,7 @@ internal sealed class TestLoggers : ILoggerProvider, ILogger
     )
     {
         var message = $"{logLevel}: {formatter(state, exception)} {exception}";
+        Messages.Enqueue(message);
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"{TimeProvider.System.GetUtcNow():HH:mm:ss.fff} {message}"
         );

@@ -23,6 +23,13 @@ internal static class SqlDatabase
         return await command.ExecuteScalarAsync();
     }
 
+    /// <summary>Runs a statement in a function's transaction, and returns its first value as text.</summary>
+    public static async Task<string> RunAsync(NpgsqlTransaction sql, string text)
+    {
+        await using var command = new NpgsqlCommand(text, sql.Connection, sql);
+        return $"{await command.ExecuteScalarAsync()}";
+    }
+
     public static async Task<long> CountAsync(string connectionString, string table) =>
         (long)(await RunAsync(connectionString, $"SELECT count(*) FROM {table}"))!;
 

@@ -1,3 +1,5 @@
+using Npgsql;
+
 namespace Waverless.Storage.Postgres.Connections;
 
 /// <summary>Converts a <c>postgres://</c> URL to the settings of an Npgsql connection string.</summary>
@@ -23,12 +25,8 @@ internal static class PostgresUrl
         if (
             database.Contains('@', StringComparison.Ordinal)
             || (
-                hosts.Contains(':', StringComparison.Ordinal)
-                && at < 0
-                && query.Contains('@', StringComparison.Ordinal)
-            )
-            || parameters.Exists(parameter =>
-                parameter.Before.Contains('@', StringComparison.Ordinal)
+                query.Contains('@', StringComparison.Ordinal)
+                && !parameters.TrueForAll(HasNoStrayAt)
             )
         )
         {
@@ -52,6 +50,14 @@ internal static class PostgresUrl
         ];
         return settings.FindAll(setting => setting.Value.Length > 0);
     }
+
+    /// <summary>
+    /// Returns whether a parameter is free of '@', or is one that can contain it. Any other '@' is
+    /// probably the end of a password that contains '?'.
+    /// </summary>
+    private static bool HasNoStrayAt((string Name, string Value) parameter) =>
+        parameter.Name is "user" or "password" or "sslpassword" or "application_name"
+        || !$"{parameter.Name}{parameter.Value}".Contains('@', StringComparison.Ordinal);
 
     private static (string, string)[] ReadHosts(string hosts)
     {
@@ -83,7 +89,10 @@ internal static class PostgresUrl
             // The node always selects the server that accepts writes, and detects poolers itself.
             "target_session_attrs" when value is "any" or "read-write" or "primary" => [],
             "pgbouncer" => [],
-            _ => [(name.Replace("_", "", StringComparison.Ordinal), value)],
+            _ when name != "target_session_attrs"
+                    && name.Replace("_", "", StringComparison.Ordinal) is var key
+                    && new NpgsqlConnectionStringBuilder().ContainsKey(key) => [(key, value)],
+            _ => throw ConnectionString.Invalid($"the URL's parameter '{name}' is not supported"),
         };
 
     private static (string Before, string After) Cut(string text, char separator) =>

@@ -26,6 +26,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_function_that_throws_leaves_neither_rows_nor_keys_nor_messages()
     {
         await StartAsync(
@@ -160,6 +161,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_violated_constraint_is_named_and_the_function_does_not_run_again()
     {
         await StartAsync(
@@ -231,6 +233,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
     public async Task Sql_without_keys_and_messages_is_committed_too()
     {
         _host = await PostgresHost.StartAsync(
@@ -295,6 +298,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(PostgresHost.HostFailedToStart)]
     public async Task A_host_without_postgres_names_the_missing_call()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -1,0 +1,199 @@
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using Waverless.Hosting;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Storage.Logs;
+
+namespace Waverless.Storage.Postgres.Connections;
+
+/// <summary>Hosts behind PgBouncer in transaction mode.</summary>
+public sealed class PoolerTests
+{
+    private const int Orders = 60;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_row_exists_once_and_no_setting_stays_in_a_session(bool isShared)
+    {
+        var (name, direct) = await SharedServer.NewDatabaseAsync();
+        await SqlDatabase.RunAsync(
+            direct,
+            "CREATE TABLE orders (id integer); CREATE TABLE mails (id integer)"
+        );
+        using var pooler = await Pooler.StartAsync(name);
+        await using var source = NpgsqlDataSource.Create(pooler.ConnectionString);
+        void Configure(IWaverlessBuilder waverless) =>
+            (
+                isShared
+                    ? waverless.UsePostgres(source)
+                    : waverless.UsePostgres(pooler.ConnectionString)
+            )
+                .UsePostgres(options => options.Schema = "own")
+                .AddFunction(
+                    "shop/order",
+                    async (int id, NpgsqlTransaction sql, FunctionContext context) =>
+                    {
+                        await InsertAsync(sql, "orders", id);
+                        await context.EnqueueJsonAsync("shop/mail", id);
+                    },
+                    f => f.Post().Sends("shop/mail")
+                )
+                .AddFunction(
+                    "shop/mail",
+                    (int id, NpgsqlTransaction sql) => InsertAsync(sql, "mails", id),
+                    f => f.OnMessage()
+                );
+
+        await using (var host = await PostgresHost.StartAsync(Configure))
+        {
+            await Task.WhenAll(
+                Enumerable.Range(0, Orders).Select(id => host.TextOfAsync("shop/order", id))
+            );
+            await SqlDatabase.WaitAsync(direct, $"SELECT count(*) >= {Orders} FROM mails");
+            await host.Store("shop").SetTextAsync("tea", "3", Ct);
+            for (var bytes = 0L; bytes <= PartitionCheckpoint.LogBytesMax; bytes += 512 * 1024)
+            {
+                await host.Store("shop").SetAsync("large", new byte[512 * 1024], Ct);
+            }
+
+            await SqlDatabase.WaitForCheckpointAsync($"{direct};Search Path=own", "shop");
+        }
+
+        await using var next = await PostgresHost.StartAsync(Configure);
+        Assert.Equal("3", await next.Store("shop").GetTextAsync("tea", Ct));
+        foreach (var table in (string[])["orders", "mails"])
+        {
+            var ids = await SqlDatabase.RunAsync(
+                direct,
+                $"SELECT array_agg(id ORDER BY id) FROM {table}"
+            );
+            Assert.Equal(Enumerable.Range(0, Orders), (int[])ids!);
+        }
+
+        const string State = """
+            SELECT current_setting('search_path') || (SELECT count(*) FROM pg_prepared_statements)
+                || (SELECT count(*) FROM pg_listening_channels())
+            """;
+        Assert.Equal(
+            "\"$user\", public00",
+            await SqlDatabase.RunAsync(pooler.ConnectionString, State)
+        );
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.PoolerExhausted, LogId.DatabaseUnreachable)]
+    public async Task Functions_that_hold_all_server_connections_give_way_to_the_node()
+    {
+        var (name, direct) = await SharedServer.NewDatabaseAsync();
+        await SqlDatabase.RunAsync(direct, SqlDatabase.Tables);
+        using var pooler = await Pooler.StartAsync(name, size: 2);
+        var (running, both) = (
+            0,
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+        );
+        await using var host = await PostgresHost.StartAsync(
+            pooler.ConnectionString,
+            w =>
+                w.AddFunction(
+                    "shop/order",
+                    async (int id, NpgsqlTransaction sql, FunctionContext context) =>
+                    {
+                        await SqlDatabase.RunAsync(sql, $"INSERT INTO orders VALUES ({id}, 'tea')");
+                        _ = Interlocked.Increment(ref running) == 2 && both.TrySetResult();
+                        await both.Task;
+
+                        // The first commit needs another connection, to create the partition.
+                        await context.SetTextAsync("last", $"{id}");
+                    },
+                    f => f.Post().Writes("last")
+                )
+        );
+        await Task.WhenAll(host.TextOfAsync("shop/order", 1), host.TextOfAsync("shop/order", 2));
+        Assert.Equal(2, await SqlDatabase.CountAsync(direct, "orders"));
+        Assert.Contains(
+            host.Log,
+            line => line.Contains("through the pooler", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.PreparingThroughPooler)]
+    public async Task Automatic_preparation_that_the_user_has_turned_on_is_logged()
+    {
+        using var pooler = await Pooler.StartAsync((await SharedServer.NewDatabaseAsync()).Name);
+        await using var host = await PostgresHost.StartAsync(
+            $"{pooler.ConnectionString};Max Auto Prepare=9"
+        );
+        Assert.Contains(
+            host.Log,
+            line => line.Contains("'Max Auto Prepare'", StringComparison.Ordinal)
+        );
+    }
+
+    private static async Task InsertAsync(NpgsqlTransaction sql, string table, int id)
+    {
+        await using var insert = new NpgsqlCommand(
+            $"INSERT INTO {table} VALUES ($1)",
+            sql.Connection
+        );
+        insert.Parameters.Add(new() { Value = id });
+        await insert.ExecuteNonQueryAsync();
+    }
+
+    private sealed class Pooler(Process process, string connectionString) : IDisposable
+    {
+        private const string Program = "/usr/sbin/pgbouncer";
+
+        public string ConnectionString => connectionString;
+
+        public static async Task<Pooler> StartAsync(string database, int size = 20)
+        {
+            Assert.SkipUnless(
+                File.Exists(Program),
+                "PgBouncer is not installed. On Debian: apt-get install pgbouncer"
+            );
+            var server = SharedServer.Server;
+
+            // The port only names a socket in the server's folder.
+            var port =
+                10_000
+                + int.Parse(database[1..], System.Globalization.CultureInfo.InvariantCulture);
+            var settings = Path.Combine(server.Folder, $"{database}.ini");
+            await File.WriteAllTextAsync(
+                settings,
+                $"""
+                [databases]
+                {database} = host={server.Folder} port={server.Port} user=postgres
+                [pgbouncer]
+                unix_socket_dir = {server.Folder}
+                listen_port = {port}
+                auth_type = any
+                pool_mode = transaction
+                default_pool_size = {size}
+                """,
+                Ct
+            );
+            string[] user = Environment.IsPrivilegedProcess ? ["-u", "nobody"] : [];
+            var pooler = new Pooler(
+                Process.Start(Program, ["-q", .. user, settings]),
+                $"{server.ConnectionString};Port={port};Database={database}"
+            );
+            await SqlDatabase.UntilAsync(() =>
+                File.Exists(Path.Combine(server.Folder, $".s.PGSQL.{port}"))
+            );
+            return pooler;
+        }
+
+        public void Dispose()
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+    }
+}

@@ -1,0 +1,225 @@
+using System.Text;
+using Npgsql;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Transfer;
+using Waverless.Storage.Postgres.Database;
+
+namespace Waverless.Storage.Postgres.Log;
+
+/// <summary>The statements of the log, in both formats.</summary>
+public sealed class LogTests
+{
+    private static readonly PartitionId P = new("shop", 0);
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(Schema.FirstFormat)]
+    [InlineData(Schema.Format)]
+    public async Task An_entry_is_stored_only_after_its_predecessor_and_in_its_epoch(int format)
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, format);
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 0, 2));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 0, 2));
+        Assert.Equal(LogOutcome.HistoryLost, await AppendAsync(log, head, 3, 4));
+        Assert.Equal(LogOutcome.HistoryLost, await AppendAsync(log, head, 0, 1));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 2, 3));
+        Assert.True(await log.CheckpointAsync(head, 3, []));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 3, 5));
+        Assert.Equal(
+            5UL,
+            Assert
+                .Single(await log.FindAsync([Cluster.Placement.PartitionOwners.ShardOf(P)], Ct))
+                .Revision
+        );
+
+        var read = new Contents();
+        Assert.Equal(5UL, (await log.ReadAsync(head, read, Ct)).Revision);
+        Assert.Equal(["entry 5"], read.Lines);
+        Assert.Equal(LogOutcome.NotOwner, await AppendAsync(log, head, 5, 6));
+        Assert.False(await log.CheckpointAsync(head, 5, []));
+    }
+
+    [Fact]
+    public async Task A_new_owner_waits_for_an_entry_in_an_open_transaction_and_reads_it()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        await using var connection = new NpgsqlConnection(place.Database);
+        await connection.OpenAsync(Ct);
+        await using var transaction = await connection.BeginTransactionAsync(Ct);
+        await using var batch = new NpgsqlBatch(connection)
+        {
+            BatchCommands = { new LogEntry(head, 0, 1, "1"u8.ToArray()).ToStatement() },
+        };
+        await batch.ExecuteNonQueryAsync(Ct);
+        var read = new Contents();
+        var claiming = log.ReadAsync(head, read, Ct);
+        await SqlDatabase.WaitAsync(
+            place.Database,
+            $"SELECT count(*) > 0 FROM pg_stat_activity WHERE {connection.ProcessID} = ANY (pg_blocking_pids(pid))"
+        );
+        await transaction.CommitAsync(Ct);
+        Assert.Equal(1UL, (await claiming).Revision);
+        Assert.Equal(["entry 1"], read.Lines);
+    }
+
+    [Fact]
+    public async Task Commits_leave_no_old_row_versions_for_an_open_snapshot_to_keep()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        const string Version = "SELECT xmin::text || ctid::text FROM wv_partition";
+        var before = await SqlDatabase.RunAsync(place.Database, Version);
+        for (var revision = 1UL; revision < 20; revision++)
+        {
+            Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, revision - 1, revision));
+        }
+
+        Assert.Equal(before, await SqlDatabase.RunAsync(place.Database, Version));
+    }
+
+    [Fact]
+    public async Task A_checkpoint_puts_and_deletes_records_and_cuts_a_long_log()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        await SqlDatabase.RunAsync(
+            place.Database,
+            $"INSERT INTO wv_log SELECT {head.Id}, n, 'x' FROM generate_series(1, 45001) n"
+        );
+        var keys = Enumerable
+            .Range(0, 2_500)
+            .Select(i => Encoding.UTF8.GetBytes($"{i:0000}"))
+            .ToList();
+        Assert.True(
+            await log.CheckpointAsync(head, 1, keys.Select(key => new MovedRecord(key, key)))
+        );
+        MovedRecord[] deleted =
+        [
+            new(keys[0], null, keys[1_000]),
+            .. keys[1_001..].Select(key => new MovedRecord(key, null)),
+        ];
+        Assert.True(await log.CheckpointAsync(head, 45_000, deleted));
+
+        Assert.Equal(1, await SqlDatabase.CountAsync(place.Database, "wv_log"));
+        var read = new Contents();
+        Assert.Equal(45_001UL, (await log.ReadAsync(head, read, Ct)).Revision);
+        Assert.Equal(["1000: 1000", "entry x"], read.Lines);
+    }
+
+    [Fact]
+    public async Task Entries_of_more_partitions_than_connections_each_get_their_own_outcome()
+    {
+        await using var place = new PostgresPlace();
+        var log = await place.OpenLogAsync();
+        var heads = new List<LogHead>();
+        for (var number = 0; number < 40; number++)
+        {
+            heads.Add(
+                await log.OpenAsync(
+                    new PartitionId("shop", number),
+                    new LogStart(1, 0, default),
+                    Ct
+                )
+            );
+        }
+
+        var outcomes = await Task.WhenAll(
+            heads.Select((head, i) => AppendAsync(log, head with { Epoch = i % 2 }, 0, 1)).ToList()
+        );
+        Assert.Equal(
+            heads.Select((_, i) => i % 2 == 0 ? LogOutcome.Written : LogOutcome.NotOwner),
+            outcomes
+        );
+    }
+
+    [Fact]
+    public async Task An_unexpected_exception_gives_each_waiting_entry_an_outcome()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        await place.DisposeAsync();
+        var outcomes = await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(_ => AppendAsync(log, head, 0, 1)).ToList()
+        );
+        Assert.All(outcomes, outcome => Assert.Equal(LogOutcome.Unknown, outcome));
+    }
+
+    [Fact]
+    public async Task A_node_can_neither_create_nor_read_a_partition_of_another_node()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        await SqlDatabase.RunAsync(place.Database, "UPDATE wv_shard SET node = 2");
+        await Assert.ThrowsAsync<StorageException>(() => log.ReadAsync(head, new Contents(), Ct));
+        await Assert.ThrowsAsync<StorageException>(() =>
+            log.OpenAsync(new PartitionId("blog", 0), default, Ct)
+        );
+        Assert.Equal(1, await SqlDatabase.CountAsync(place.Database, "wv_partition"));
+    }
+
+    [Fact]
+    public async Task A_late_checkpoint_does_not_replace_the_records_of_a_later_one()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        var late = await CheckpointWriter.BeginAsync(place.Connections.Checkpoints, head);
+        var later = await CheckpointWriter.BeginAsync(place.Connections.Checkpoints, head);
+        await later!.AddAsync(Record("tea", "new"));
+        Assert.True(await later.CompleteAsync(2));
+        await late!.AddAsync(Record("tea", "old"));
+        Assert.False(await late.CompleteAsync(1));
+
+        var reader = new Contents();
+        await log.ReadAsync(head, reader, Ct);
+        Assert.Equal(["tea: new"], reader.Lines);
+    }
+
+    [Fact]
+    public async Task An_entry_without_an_answer_may_be_stored_although_the_owner_has_changed()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place, Schema.Format);
+        await log.ReadAsync(head, new Contents(), Ct);
+        var entry = new LogEntry(head, 0, 1, "entry"u8.ToArray());
+        Assert.Equal(LogOutcome.NotOwner, await place.Resolver.ResolveAsync(entry));
+        entry.MayBeStored = true;
+        Assert.Equal(LogOutcome.Unknown, await place.Resolver.ResolveAsync(entry));
+    }
+
+    private static MovedRecord Record(string key, string value) =>
+        new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
+
+    private static Task<LogOutcome> AppendAsync(
+        PostgresLog log,
+        LogHead head,
+        ulong before,
+        ulong revision
+    ) =>
+        log.AppendAsync(head, before, revision, Encoding.UTF8.GetBytes($"{revision}"), null)
+            .AsTask();
+
+    private static async Task<(PostgresLog Log, LogHead Head)> OpenAsync(
+        PostgresPlace place,
+        int format
+    )
+    {
+        var log = await place.OpenLogAsync(format);
+        var head = await log.OpenAsync(P, new LogStart(1, 0, default), Ct);
+        return (log, await log.ReadAsync(head, new Contents(), Ct));
+    }
+
+    private sealed class Contents : ILogReader
+    {
+        public List<string> Lines { get; } = [];
+
+        public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+            Lines.Add($"{Encoding.UTF8.GetString(key)}: {Encoding.UTF8.GetString(value)}");
+
+        public void AddEntry(ReadOnlySpan<byte> records) =>
+            Lines.Add($"entry {Encoding.UTF8.GetString(records)}");
+    }
+}

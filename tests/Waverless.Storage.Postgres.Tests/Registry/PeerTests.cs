@@ -1,0 +1,199 @@
+using System.Buffers;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Waverless.Cluster;
+using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Health;
+using Waverless.Kv;
+using Waverless.Messaging;
+using Waverless.Storage.Postgres.Database;
+using Waverless.Transport;
+using Waverless.Transport.Identity;
+
+namespace Waverless.Storage.Postgres.Registry;
+
+/// <summary>Which processes a node accepts as other nodes of its cluster.</summary>
+[ExpectsLog(LogId.ConnectionRefused, LogId.NodeUnreachable, LogId.ConnectionLost)]
+public sealed class PeerTests
+{
+    private const string AddOldNode = """
+        INSERT INTO wv_node (node, life, beat, present, ready, host, port, roles, weight, tags, seen)
+        VALUES (77, 1, 1, true, false, '127.0.0.1', 1, 0, 1, '{}', now())
+        """;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Hosts_of_different_databases_reject_each_other_although_they_have_one_authority()
+    {
+        var (name, database) = await SharedServer.NewDatabaseAsync();
+        await (await PostgresHost.StartAsync(database)).DisposeAsync();
+        await FormatTests.MakeFirstFormatAsync(database);
+        await using var production = await PostgresHost.StartAsync(database);
+        var (copyName, copy) = await SharedServer.NewDatabaseAsync();
+        SharedServer.Server.Restore(SharedServer.Server.Dump(name), copyName);
+        NodeLog.Expect(LogId.DatabaseRestored, LogId.TriggersPaused);
+        await using var staging = await PostgresHost.StartAsync(copy);
+
+        Assert.Equal(
+            TransportErrorCode.NotTrusted,
+            await ConnectAsync(Setup(staging).Identity, production)
+        );
+        Assert.Equal(
+            TransportErrorCode.NotTrusted,
+            await ConnectAsync(Setup(production).Identity, staging)
+        );
+    }
+
+    /// <summary>A snapshot looks like the original, so its hosts try to reach the nodes that it lists.</summary>
+    [FullRunFact]
+    [ExpectsLog(LogId.RemovingNode, LogId.CatalogUnreachable)]
+    public async Task A_host_on_a_snapshot_neither_writes_to_production_nor_replaces_its_hosts()
+    {
+        var (name, database) = await SharedServer.NewDatabaseAsync();
+        await using var production = await PostgresHost.StartAsync(database);
+        await production.Store("shop").SetTextAsync("tea", "real", Ct);
+        var (copyName, copy) = await SharedServer.NewDatabaseAsync();
+        SharedServer.Server.Restore(SharedServer.Server.Dump(name), copyName);
+        await SqlDatabase.RunAsync(
+            copy,
+            "DELETE FROM wv_record WHERE partition = 0 AND key = 'origin'"
+        );
+        await using var second = await PostgresHost.StartAsync(database);
+        await using var staging = await PostgresHost.StartAsync(copy);
+        Assert.Equal(second.Node.Id, staging.Node.Id);
+
+        Assert.True((await staging.Store("shop").SetTextAsync("tea", "test", Ct)).IsCommitted);
+        Assert.Equal("real", await second.Store("shop").GetTextAsync("tea", Ct));
+        Assert.Equal("test", await staging.Store("shop").GetTextAsync("tea", Ct));
+        Assert.False(second.Node.Cluster!.Members.IsReplaced);
+    }
+
+    [Fact]
+    public async Task The_key_in_tables_of_format_1_admits_no_process_that_is_not_registered()
+    {
+        var database = SharedServer.NewSchema();
+        await (await PostgresHost.StartAsync(database)).DisposeAsync();
+        using var authority = ClusterAuthority.FromPem(
+            await FormatTests.MakeFirstFormatAsync(database)
+        );
+        await using var host = await PostgresHost.StartAsync(database);
+        foreach (var id in (uint[])[1, host.Node.Id.Value, 99])
+        {
+            Assert.Equal(
+                TransportErrorCode.NotTrusted,
+                await ConnectAsync(authority.Issue("waverless", new(id)), host)
+            );
+        }
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.RemovingNode)]
+    public async Task A_host_of_format_1_is_accepted_once_it_has_renewed_its_registration()
+    {
+        var database = SharedServer.NewSchema();
+        await (await PostgresHost.StartAsync(database)).DisposeAsync();
+        using var authority = ClusterAuthority.FromPem(
+            await FormatTests.MakeFirstFormatAsync(database)
+        );
+        using var stranger = ClusterAuthority.Create("waverless");
+        await SqlDatabase.RunAsync(database, AddOldNode);
+        await using var host = await PostgresHost.StartAsync(database);
+        var old = authority.Issue("waverless", new(77));
+
+        // On a slow machine, the handshake times out before the node has stopped waiting.
+        Assert.Contains(
+            await ConnectAsync(old, host),
+            (TransportErrorCode?[])[TransportErrorCode.NotTrusted, TransportErrorCode.Unreachable]
+        );
+        await SqlDatabase.RunAsync(
+            database,
+            "UPDATE wv_node SET beat = 2, present = true WHERE node = 77"
+        );
+        Assert.Equal(
+            TransportErrorCode.NotTrusted,
+            await ConnectAsync(stranger.Issue("waverless", new(77)), host)
+        );
+        Assert.Null(await ConnectAsync(old, host));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.Evicted, LogId.CatalogUnreachable)]
+    public async Task A_host_whose_id_was_given_to_another_fails_liveness_and_leaves_the_registration_alone()
+    {
+        var database = SharedServer.NewSchema();
+        await using (var host = await PostgresHost.StartAsync(database))
+        {
+            await SqlDatabase.RunAsync(
+                database,
+                "UPDATE wv_record SET value = 'other' WHERE partition = 0 AND key = 'node/1/certificate'"
+            );
+            Assert.Contains(
+                "Restart it",
+                await WaitUntilNotLiveAsync(host),
+                StringComparison.Ordinal
+            );
+            Assert.False(host.Node.Cluster!.Homes.IsServed(new PartitionId("shop", 0)));
+        }
+
+        Assert.Equal(true, await SqlDatabase.RunAsync(database, "SELECT present FROM wv_node"));
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.Evicted, LogId.RemovingNode, LogId.CatalogUnreachable)]
+    public async Task Other_hosts_take_the_partitions_of_a_replaced_host()
+    {
+        var database = SharedServer.NewSchema();
+        await using var replaced = await PostgresHost.StartAsync(database);
+        await replaced.Store("shop").SetTextAsync("tea", "3", Ct);
+        await using var other = await PostgresHost.StartAsync(database);
+        replaced.Node.Cluster!.Leases!.Evict(DataAlert.IdTaken(replaced.Node.Id));
+        await SqlDatabase.UntilAsync(() => other.Shards == 256);
+        Assert.Equal("3", await other.Store("shop").GetTextAsync("tea", Ct));
+    }
+
+    [Fact]
+    public async Task A_host_gets_a_free_id_although_the_sequence_is_behind()
+    {
+        var database = SharedServer.NewSchema();
+        await (await PostgresHost.StartAsync(database)).DisposeAsync();
+        await SqlDatabase.RunAsync(database, "ALTER TABLE wv_node ALTER node RESTART");
+        await using var host = await PostgresHost.StartAsync(database);
+        Assert.Equal(new NodeId(2), host.Node.Id);
+    }
+
+    /// <summary>Waits until a host fails its liveness check, and returns the reason.</summary>
+    internal static async Task<string?> WaitUntilNotLiveAsync(PostgresHost host)
+    {
+        Task<HealthCheckResult> CheckAsync() =>
+            new NodeLiveCheck(host.Node).CheckHealthAsync(new(), Ct);
+        await SqlDatabase.UntilAsync(async () =>
+            (await CheckAsync()).Status == HealthStatus.Unhealthy
+        );
+        return (await CheckAsync()).Description;
+    }
+
+    private static ClusterSetup Setup(PostgresHost host) =>
+        host.Services.GetRequiredService<ClusterSetup>();
+
+    /// <summary>Sends a request of an unknown kind, without checking the host. Returns the error.</summary>
+    private static async Task<TransportErrorCode?> ConnectAsync(
+        NodeIdentity identity,
+        PostgresHost to
+    )
+    {
+        await using var transport = ClusterTransport.Create(
+            new TransportOptions
+            {
+                Identity = new NodeIdentity(identity.Certificate, identity.Authority),
+            }
+        );
+        await transport.ListenAsync(new Cluster.Peers.PeerRequests(), Ct);
+        using var reply = await transport.SendAsync(
+            Setup(to).Self.Address,
+            new TransportMessage(ushort.MaxValue, ReadOnlySequence<byte>.Empty),
+            Ct
+        );
+        return reply.Error?.Code;
+    }
+}
