@@ -2,6 +2,7 @@ namespace Waverless.ClusterProcesses;
 
 /// <summary>A cluster whose nodes have separate networks with faulty links.</summary>
 [Collection(OneAtATime.Name)]
+[ExpectsLog(Faults.Functions | Faults.Store, LogId.DeploymentFailed)]
 public sealed class BadNetworkTests
 {
     [FullRunFact]

@@ -40,6 +40,7 @@ public abstract class ClusterLoadContract
     }
 
     [FullRunFact]
+    [ExpectsLog(Faults.Functions | Faults.Store, LogId.DeploymentFailed)]
     public async Task Killed_and_frozen_nodes_cost_no_work_and_leave_no_request_without_an_answer()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no signals.");

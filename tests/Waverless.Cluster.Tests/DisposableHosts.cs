@@ -18,6 +18,7 @@ internal sealed class DisposableHosts : IAsyncDisposable
     /// <summary>Starts a cluster. Skips the test without PostgreSQL.</summary>
     public static async Task<DisposableHosts> StartAsync(string database, int count)
     {
+        NodeLog.Expect(Faults.Peers);
         var hosts = new DisposableHosts(database);
         try
         {

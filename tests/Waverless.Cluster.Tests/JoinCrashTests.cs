@@ -7,6 +7,7 @@ namespace Waverless.ClusterProcesses;
 /// host joins as the node that its token names, and no data is lost.
 /// </summary>
 [Collection(OneAtATime.Name)]
+[ExpectsLog(Faults.Functions | Faults.Store, LogId.DeploymentFailed)]
 public sealed class JoinCrashTests
 {
     /// <summary>Exit code of a process that a failpoint has killed: 128 + SIGKILL.</summary>
@@ -51,6 +52,7 @@ public sealed class JoinCrashTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.JoinRefused)]
     public async Task A_token_whose_signer_dies_over_it_is_good_for_its_user_and_nobody_else()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no signals.");

@@ -5,6 +5,7 @@ namespace Waverless.ClusterProcesses;
 /// under load.
 /// </summary>
 [Collection(OneAtATime.Name)]
+[ExpectsLog(Faults.Database | Faults.Functions | Faults.Store)]
 public sealed class PostgresClusterTests
 {
     [FullRunFact]
@@ -65,6 +66,7 @@ public sealed class PostgresClusterTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.DeploymentFailed)]
     public async Task Deployments_survive_the_owner_of_the_metadata()
     {
         DisposableHosts.Demand();
@@ -110,6 +112,7 @@ public sealed class PostgresClusterTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.CommitsLost, LogId.DatabaseHistoryLost)]
     public async Task A_standby_that_lacks_commits_is_promoted_and_all_data_agrees()
     {
         DisposableHosts.Demand();

@@ -55,6 +55,17 @@ public sealed partial class FileTests
             select $"{file}:{line.Number}: {line.text.Trim()}"
         );
 
+    /// <summary>Otherwise, warnings of the node would not fail its tests.</summary>
+    [Fact]
+    public void Nodes_that_tests_build_without_a_host_have_checked_loggers() =>
+        Assert.Empty(
+            from file in Repository.CSharp("tests")
+            let text = Repository.Text(file)
+            where text.Contains("new NodeParts", StringComparison.Ordinal)
+            where !text.Contains("new CheckedLoggers()", StringComparison.Ordinal)
+            select file
+        );
+
     [Fact]
     public void No_file_names_a_path_of_a_developers_machine() =>
         Assert.Empty(

@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Concurrency;
 
 /// <summary>
@@ -66,6 +68,10 @@ internal sealed class BackgroundTasks(
         try
         {
             await work();
+        }
+        catch (StorageException) when (_isStopping)
+        {
+            // The store was closed during the work, which is repeated after the next start.
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

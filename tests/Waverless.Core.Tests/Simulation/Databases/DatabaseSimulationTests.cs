@@ -52,6 +52,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     [FullRunTheory]
     [InlineData(SimDatabaseDefect.NoEpochCheck, 3)]
     [InlineData(SimDatabaseDefect.NoRevisionCheck, 38)]
+    [ExpectsLog(LogId.CommitsLost)]
     public void A_missing_check_is_found(SimDatabaseDefect defect, int likely)
     {
         // Starts with the seed that found the defect when this test was written. The others run

@@ -52,6 +52,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     }
 
     [FullRunFact]
+    [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void One_seed_runs_the_same_tasks_twice()
     {
         var (first, second) = (Disturbed(3, hasDatabase: false), Disturbed(3, hasDatabase: false));
@@ -65,6 +66,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     }
 
     [FullRunFact]
+    [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void A_called_function_that_is_not_atomic_is_found()
     {
         // Starts with the seed that found the defect when this test was written. The others run
