@@ -9,8 +9,8 @@ var builder = WebApplication.CreateSlimBuilder();
 builder.WebHost.UseUrls(check ? "http://127.0.0.1:0" : "http://127.0.0.1:5003");
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 
-// Expects the exception (1400) and the failed event (1104) of the function that fails on purpose.
-var log = new LogCheck(1400, 1104);
+// One function throws on purpose (1400), so its event fails (1104) and becomes a dead letter (1105).
+var log = new LogCheck(1400, 1104, 1105);
 log.Watch(builder.Logging);
 if (check)
 {

@@ -7,6 +7,7 @@ namespace Waverless.Crash;
 /// Kills a restore at each of its steps. The next start must find either the complete old store or
 /// the complete restored one. WAVERLESS_FAILPOINT_HITS is the number of kills per step.
 /// </summary>
+[ExpectsLog(LogId.TriggersPaused)]
 public sealed class RestoreTests(ITestOutputHelper output) : IDisposable
 {
     public const string Places = "Restore";

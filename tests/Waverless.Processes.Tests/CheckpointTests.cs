@@ -5,6 +5,7 @@ using Waverless.Processes.Support;
 namespace Waverless.Processes;
 
 /// <summary>Processes are restored from a checkpoint instead of being started.</summary>
+[ExpectsLog(LogId.ProcessEnded)]
 public sealed class CheckpointTests
 {
     private const UnixFileMode UserOnly =
@@ -50,6 +51,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessOutput)]
     public async Task What_a_restored_process_prints_is_logged_and_its_children_end_with_the_node()
     {
         await Criu.RequireAsync();
@@ -73,6 +75,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessRestoreFailed)]
     public async Task A_checkpoint_that_cannot_be_restored_is_removed_and_the_app_started_anew()
     {
         await Criu.RequireAsync();
@@ -123,6 +126,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessRestoreFailed)]
     public async Task After_a_restore_that_failed_the_next_run_of_the_node_makes_another_checkpoint()
     {
         await Criu.RequireAsync();
@@ -148,6 +152,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.ProcessCheckpointFailed)]
     public async Task A_process_that_cannot_be_written_goes_on_and_the_log_says_why()
     {
         await Criu.RequireAsync();
@@ -207,7 +212,6 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.ProcessEnded)]
     public async Task Without_checkpoints_each_process_starts_anew()
     {
         await using var node = await RememberingApp.StartAsync(options =>

@@ -32,6 +32,7 @@ public sealed class ClusterStartTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.StartFilesRefused)]
     public async Task Bytecode_that_was_changed_on_its_way_is_refused_and_made_anew()
     {
         ProcessPackage.RequireProgram("python3");

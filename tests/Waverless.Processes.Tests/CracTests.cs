@@ -45,6 +45,7 @@ public sealed class CracTests : IDisposable
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.ProcessEnded, LogId.ProcessRestoreFailed)]
     public async Task A_checkpoint_from_which_no_process_gets_ready_is_given_up_once()
     {
         await using var node = await _jdk.StartAsync(_short);
@@ -59,6 +60,7 @@ public sealed class CracTests : IDisposable
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.ProcessCheckpointFailed, LogId.ProcessEnded)]
     public async Task A_process_that_is_not_written_in_time_is_replaced_by_a_new_one()
     {
         await using var node = await _jdk.StartAsync(_short);

@@ -86,6 +86,7 @@ public sealed class CheckTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task Orders_go_from_the_request_to_the_mail()
     {
         var output = await CheckAsync("Orders");
@@ -128,6 +129,7 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task NativeAot_runs_as_a_managed_program_too()
     {
         var output = await CheckAsync("NativeAot");
@@ -165,6 +167,7 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
     public async Task TestingYourFunctions_passes_its_own_tests()
     {
         await using var child = ChildProcess.Start("Shop.Tests");

@@ -6,6 +6,7 @@ namespace Waverless.Samples;
 /// Tests the NativeAot sample, which .ci/deep publishes to the path in WAVERLESS_AOT_PROGRAM. The
 /// tests are skipped if the variable is not set.
 /// </summary>
+[ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
 public sealed class NativeProgramTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

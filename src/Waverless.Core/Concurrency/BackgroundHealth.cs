@@ -115,6 +115,13 @@ internal sealed partial class BackgroundHealth(TimeProvider time, ILogger logger
         Fail(WorkKind.Unexpected, purpose, failure.Message);
     }
 
+    /// <summary>
+    /// Logs an exception that has ended a background task of a stopping node, which closes its store and
+    /// its connections. The work is repeated after the next start.
+    /// </summary>
+    [LoggerMessage(1119, LogLevel.Debug, "A background task was interrupted by the node's stop.")]
+    public partial void Interrupt(Exception failure);
+
     /// <summary>Calls <see cref="Crash"/> if a task that no code awaits fails.</summary>
     public void Observe(Task task, string purpose)
     {

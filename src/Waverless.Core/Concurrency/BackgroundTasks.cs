@@ -1,5 +1,3 @@
-using Waverless.Kv;
-
 namespace Waverless.Concurrency;
 
 /// <summary>
@@ -69,9 +67,9 @@ internal sealed class BackgroundTasks(
         {
             await work();
         }
-        catch (StorageException) when (_isStopping)
+        catch (Exception failure) when (_isStopping && failure is not OutOfMemoryException)
         {
-            // The store was closed during the work, which is repeated after the next start.
+            health.Interrupt(failure);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

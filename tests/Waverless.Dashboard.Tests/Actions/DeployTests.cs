@@ -11,6 +11,7 @@ public sealed class DeployTests(Site site)
     private const string Manifest = "fns:\n  fn2:\n    http.post: {call: indirect}\n";
 
     [FullRunFact]
+    [ExpectsLog(LogId.UploadRejected)]
     public async Task An_app_is_deployed_and_rolled_back()
     {
         await using var tab = await site.OpenAsync("apps");

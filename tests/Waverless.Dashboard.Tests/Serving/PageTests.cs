@@ -44,6 +44,7 @@ public sealed class PageTests(Site site)
     }
 
     [Fact]
+    [ExpectsLog(LogId.ManagementRefused)]
     public async Task A_foreign_name_for_this_machine_does_not_show_the_page()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/_waverless/");

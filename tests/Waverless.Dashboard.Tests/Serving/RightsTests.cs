@@ -4,6 +4,7 @@ using Waverless.Dashboard.Hosts;
 namespace Waverless.Dashboard.Serving;
 
 /// <summary>Users with read-only access see that, and how to get more rights.</summary>
+[ExpectsLog(LogId.ManagementRefused)]
 public sealed class RightsTests(Site site)
 {
     private const string Key = "correct-horse";

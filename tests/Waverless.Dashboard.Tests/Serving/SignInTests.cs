@@ -3,6 +3,7 @@ using Waverless.Dashboard.Hosts;
 namespace Waverless.Dashboard.Serving;
 
 /// <summary>A node that always requires an API key shows a form for it.</summary>
+[ExpectsLog(LogId.ManagementRefused)]
 public sealed class SignInTests(Site site)
 {
     private const string Key = "correct-horse";
