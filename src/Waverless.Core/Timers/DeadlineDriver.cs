@@ -50,10 +50,13 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
             {
                 earliest = Math.Min(earliest, operation.DeadlineMs);
             }
-            else if (operation.Tag == CommitTag.PutFor)
+            else if (
+                operation.Tag == CommitTag.PutFor
+                || operation.When == EventCondition.RecordWasAbsent
+            )
             {
-                // For PutFor, DeadlineMs is a duration. The duration starts no earlier than
-                // commit.StoreTimeMs, so the sum is a lower bound for the deadline.
+                // For PutFor and for the record of an idempotency key, DeadlineMs is a duration. It
+                // starts no earlier than commit.StoreTimeMs, so the sum is a lower bound.
                 earliest = Math.Min(earliest, Sum(commit.StoreTimeMs, operation.DeadlineMs));
             }
         }

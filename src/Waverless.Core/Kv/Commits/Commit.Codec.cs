@@ -76,6 +76,7 @@ public sealed partial class Commit
                 EventCount++;
                 ReadsBeforeWrite |=
                     operation.Tag == CommitTag.Accept || operation.When != EventCondition.Always;
+                HasDeadlines |= operation.When == EventCondition.RecordWasAbsent;
                 break;
             default:
                 CompletionCount++;

@@ -206,6 +206,9 @@ public sealed partial class Commit
     {
         AppendNumber((ulong)once.LifetimeMs);
         AppendBytes(once.Fingerprint.Span);
+
+        // The record of the idempotency key expires.
+        HasDeadlines = true;
     }
 
     private void AddCompletion(
