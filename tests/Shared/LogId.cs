@@ -108,6 +108,7 @@ internal static class LogId
     public const int PreparingThroughPooler = 4507;
     public const int PostgresSettingUnknown = 4509;
     public const int PoolerExhausted = 4510;
+    public const int ContextNotJoined = 4600;
     public const int ManagementRefused = 5000;
     public const int UploadRejected = 5002;
     public const int PackageNotStored = 5003;

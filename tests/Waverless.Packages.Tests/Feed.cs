@@ -19,6 +19,7 @@ public sealed class Feed : IAsyncLifetime
         "src/Waverless.Transport",
         "src/Waverless.Hosting",
         "src/Waverless.Storage.Postgres",
+        "src/Waverless.EntityFrameworkCore",
         "src/Waverless.Telemetry",
         "src/Waverless.Testing",
         "src/Waverless.AspNetCore",

@@ -13,6 +13,7 @@ public sealed class DependencyTests
         ["Waverless.Cluster"] = ["Waverless.Core"],
         ["Waverless.Storage"] = ["Waverless.Core"],
         ["Waverless.Storage.Postgres"] = ["Waverless.Hosting"],
+        ["Waverless.EntityFrameworkCore"] = ["Waverless.Storage.Postgres"],
         ["Waverless.Transport"] = ["Waverless.Core"],
         ["Waverless.Wasm"] = ["Waverless.Core"],
         ["Waverless.Processes"] = ["Waverless.Core"],

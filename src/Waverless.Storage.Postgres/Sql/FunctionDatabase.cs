@@ -21,6 +21,15 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
 
     public ISharedTransaction? Transaction => _transaction;
 
+    /// <summary>
+    /// Returns whether a service scope belongs to a function or a workflow step. Null if the host does
+    /// not use PostgreSQL.
+    /// </summary>
+    public static bool? IsInFunction(IServiceProvider scope) =>
+        scope.GetService(typeof(ITransactionScope)) is FunctionDatabase database
+            ? database._context is not null
+            : null;
+
     public void Open(FunctionContext context) => _context = context;
 
     public async ValueTask ConnectAsync(CancellationToken ct)

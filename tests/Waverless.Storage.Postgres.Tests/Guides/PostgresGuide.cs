@@ -1,4 +1,3 @@
-using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
@@ -67,57 +66,6 @@ public sealed class PostgresGuide
         await host.StopAsync();
     }
 
-    [Fact]
-    public async Task The_context_of_entity_framework_joins()
-    {
-        var connectionString = SharedServer.NewSchema();
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddWaverless(waverless => waverless.UsePostgres(connectionString));
-
-        builder.Services.AddDbContextFactory<ShopDb>(options =>
-            options.UseNpgsql(connectionString)
-        );
-
-        // In a function, ShopDb uses the function's transaction.
-        builder.Services.AddScoped(services =>
-        {
-            var sql = services.GetRequiredService<NpgsqlTransaction>();
-            var db = services.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext();
-            db.Database.SetDbConnection(sql.Connection);
-            db.Database.UseTransaction(sql);
-            return db;
-        });
-
-        builder.Services.AddWaverless(waverless =>
-            waverless.AddFunction(
-                "shop/order",
-                async (Order order, ShopDb db) =>
-                {
-                    db.Orders.Add(order);
-                    await db.SaveChangesAsync();
-                    return order.Item == "none" ? throw new InvalidOperationException() : order.Id;
-                }
-            )
-        );
-        using var host = builder.Build();
-        await host.StartAsync();
-        await SqlDatabase.RunAsync(connectionString, SqlDatabase.Tables);
-
-        Assert.True((await OrderAsync(host, new Order(1, "tea"))).IsCompleted);
-        Assert.False((await OrderAsync(host, new Order(2, "none"))).IsCompleted);
-        var twice = await OrderAsync(host, new Order(1, "tea"));
-        Assert.Equal(InvocationStatus.Failed, twice.Status);
-        Assert.Contains("orders_pkey", twice.Error);
-        await using (var scope = host.Services.CreateAsyncScope())
-        {
-            var contexts = scope.ServiceProvider.GetRequiredService<IDbContextFactory<ShopDb>>();
-            await using var db = await contexts.CreateDbContextAsync();
-            Assert.Equal([new Order(1, "tea")], await db.Orders.ToListAsync());
-        }
-
-        await host.StopAsync();
-    }
-
     private static ValueTask<InvocationResult> OrderAsync(IHost host, Order order) =>
         host
             .Services.GetRequiredService<IFunctionInvoker>()
@@ -125,16 +73,3 @@ public sealed class PostgresGuide
 }
 
 internal sealed record Order(int Id, string Item);
-
-internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
-{
-    public DbSet<Order> Orders => Set<Order>();
-
-    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-        modelBuilder.Entity<Order>(order =>
-        {
-            order.ToTable("orders");
-            order.Property(o => o.Id).HasColumnName("id").ValueGeneratedNever();
-            order.Property(o => o.Item).HasColumnName("item");
-        });
-}

@@ -1,0 +1,200 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using Waverless.Storage.Postgres.Sql;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>
+/// Creates the context of a service scope. In a function, checks that the context can use the
+/// function's connection, and makes it join the transaction. Thread-safe.
+/// </summary>
+internal sealed class ContextJoiner<TContext>
+    where TContext : DbContext
+{
+    private const string Identify = """
+        SELECT format('database %s, user %s, schemas %s, server started at %s',
+            current_database(), session_user, current_schemas(false),
+            extract(epoch FROM pg_postmaster_start_time()))
+        """;
+
+    private static readonly string Name = typeof(TContext).Name;
+
+    // Connection settings that differ from those of the functions, but lead to the same tables.
+    private readonly ConcurrentDictionary<string, bool> _aliases = new(StringComparer.Ordinal);
+    private volatile string? _checkedConnectionString;
+    private volatile bool _areEnumsChecked;
+    private int _hasWarned;
+
+    /// <exception cref="InvalidOperationException">The context cannot join the transaction.</exception>
+    public TContext Create(IServiceProvider scope)
+    {
+        var isInFunction = FunctionDatabase.IsInFunction(scope);
+        if (
+            isInFunction is null
+            && Interlocked.Exchange(ref _hasWarned, 1) == 0
+            && scope.GetService<ILoggerFactory>() is { } loggers
+        )
+        {
+            Log.NoSharedDatabase(loggers.CreateLogger("Waverless.EntityFrameworkCore"), Name);
+        }
+
+        if (isInFunction != true)
+        {
+            return ActivatorUtilities.CreateInstance<TContext>(scope);
+        }
+
+        var transaction = scope.GetRequiredService<NpgsqlTransaction>();
+        var context = ActivatorUtilities.CreateInstance<TContext>(scope);
+        try
+        {
+            Join(context, transaction);
+            return context;
+        }
+        catch
+        {
+            context.Dispose();
+            throw;
+        }
+    }
+
+    private static InvalidOperationException Refusal(string reason) =>
+        new($"'{Name}' cannot join the function's transaction: {reason}");
+
+    /// <summary>Returns the settings that determine which tables a connection uses.</summary>
+    private static string TargetOf(string connectionString)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString);
+        return string.Join(
+            '\n',
+            settings.Host,
+            settings.Port,
+            settings.Database,
+            settings.Username,
+            settings.SearchPath,
+            settings.Options
+        );
+    }
+
+    private static string IdentityOf(DbConnection connection)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = Identify;
+        return (string)command.ExecuteScalar()!;
+    }
+
+    private void Join(TContext context, NpgsqlTransaction transaction)
+    {
+        if (!context.Database.IsNpgsql())
+        {
+            throw Refusal(
+                $"it uses {context.Database.ProviderName}. Call UseNpgsql, or register the context "
+                    + "with AddDbContext."
+            );
+        }
+
+        if (
+            context.GetService<IDbContextTransactionManager>()
+            is not ContextTransactions transactions
+        )
+        {
+            throw Refusal("its constructor does not pass its options to the base class.");
+        }
+
+        CheckTarget(context, transaction.Connection!);
+        CheckEnums(context, transaction.Connection!);
+        context.Database.SetDbConnection(transaction.Connection);
+        transactions.Join(transaction);
+        if (context.Database.CreateExecutionStrategy().RetriesOnFailure)
+        {
+            throw Refusal(
+                "it enables retries outside of AddWaverlessDbContext, for example in "
+                    + "OnConfiguring. Move the call of EnableRetryOnFailure to AddWaverlessDbContext."
+            );
+        }
+    }
+
+    /// <summary>Throws unless the context uses the same tables inside and outside functions.</summary>
+    private void CheckTarget(TContext context, NpgsqlConnection ofFunction)
+    {
+        var connectionString = context.Database.GetConnectionString();
+        if (string.IsNullOrEmpty(connectionString) || connectionString == _checkedConnectionString)
+        {
+            return;
+        }
+
+        var target = TargetOf(connectionString);
+        if (target != TargetOf(ofFunction.ConnectionString) && !_aliases.ContainsKey(target))
+        {
+            // One server can have several addresses, such as that of a pooler, so ask the server.
+            context.Database.OpenConnection();
+            var own = IdentityOf(context.Database.GetDbConnection());
+            context.Database.CloseConnection();
+            if (IdentityOf(ofFunction) is var expected && own != expected)
+            {
+                throw Refusal(
+                    $"it connects to ({own}), but functions connect to ({expected}). Use the "
+                        + "connection of UsePostgres, or register the context with AddDbContext to "
+                        + "commit it separately."
+                );
+            }
+
+            _aliases[target] = true;
+        }
+
+        _checkedConnectionString = connectionString;
+    }
+
+    /// <summary>Throws if the function's connection cannot write an enum of the model.</summary>
+    private void CheckEnums(TContext context, NpgsqlConnection ofFunction)
+    {
+        if (_areEnumsChecked)
+        {
+            return;
+        }
+
+        var enums = context
+            .Model.GetEntityTypes()
+            .SelectMany(entity => entity.GetFlattenedProperties())
+            .Select(property => property.GetRelationalTypeMapping())
+            .Where(mapping => mapping is { ClrType.IsEnum: true, Converter: null })
+            .DistinctBy(mapping => mapping.ClrType);
+        foreach (var mapping in enums)
+        {
+            using var command = new NpgsqlCommand("SELECT @value", ofFunction);
+            var value = Enum.GetValues(mapping.ClrType).GetValue(0);
+            command.Parameters.Add(mapping.CreateParameter(command, "value", value));
+            try
+            {
+                command.ExecuteNonQuery();
+            }
+            catch (Exception failure)
+                when (failure is InvalidCastException or NotSupportedException)
+            {
+                throw Refusal(
+                    $"the connection of functions does not map the enum '{mapping.ClrType.Name}'. "
+                        + "Register an NpgsqlDataSource that calls MapEnum, and use it for both "
+                        + $"UsePostgres and UseNpgsql. {failure.Message}"
+                );
+            }
+        }
+
+        _areEnumsChecked = true;
+    }
+}
+
+internal static partial class Log
+{
+    [LoggerMessage(
+        4600,
+        LogLevel.Warning,
+        "Changes of {Context} are not committed together with functions, because the host does not "
+            + "call UsePostgres."
+    )]
+    public static partial void NoSharedDatabase(ILogger logger, string context);
+}

@@ -1,0 +1,168 @@
+using System.Data;
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using Transaction = System.Transactions.Transaction;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>
+/// The transactions of one context. In a function, each transaction that the code begins is a savepoint
+/// in the function's transaction. Elsewhere, all calls go to the context's connection.
+/// </summary>
+internal sealed class ContextTransactions(IRelationalConnection connection)
+    : IRelationalTransactionManager,
+        ITransactionEnlistmentManager
+{
+    private readonly List<SavepointTransaction> _savepoints = [];
+    private NpgsqlTransaction? _joined;
+
+    public IDbContextTransaction? CurrentTransaction =>
+        _savepoints.FindLast(static savepoint => !savepoint.HasEnded)
+        ?? connection.CurrentTransaction;
+
+    public Transaction? CurrentAmbientTransaction => Enlistment.CurrentAmbientTransaction;
+
+    public Transaction? EnlistedTransaction => Enlistment.EnlistedTransaction;
+
+    private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
+
+    /// <summary>Returns whether a context uses the transaction of a function.</summary>
+    public static bool IsJoined(DbContext? context) =>
+        context?.GetService<IDbContextTransactionManager>()
+            is ContextTransactions { _joined: not null };
+
+    public void Join(NpgsqlTransaction transaction)
+    {
+        connection.UseTransaction(transaction);
+        _joined = transaction;
+    }
+
+    public IDbContextTransaction BeginTransaction() =>
+        _joined is null
+            ? connection.BeginTransaction()
+            : BeginTransaction(IsolationLevel.Unspecified);
+
+    public Task<IDbContextTransaction> BeginTransactionAsync(
+        CancellationToken cancellationToken = default
+    ) =>
+        _joined is null
+            ? connection.BeginTransactionAsync(cancellationToken)
+            : BeginTransactionAsync(IsolationLevel.Unspecified, cancellationToken);
+
+    public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
+    {
+        if (_joined is null)
+        {
+            return connection.BeginTransaction(isolationLevel);
+        }
+
+        var savepoint = CreateSavepoint(_joined, isolationLevel);
+        _joined.Save(savepoint.Name);
+        _savepoints.Add(savepoint);
+        return savepoint;
+    }
+
+    public async Task<IDbContextTransaction> BeginTransactionAsync(
+        IsolationLevel isolationLevel,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (_joined is null)
+        {
+            return await connection.BeginTransactionAsync(isolationLevel, cancellationToken);
+        }
+
+        var savepoint = CreateSavepoint(_joined, isolationLevel);
+        await _joined.SaveAsync(savepoint.Name, cancellationToken);
+        _savepoints.Add(savepoint);
+        return savepoint;
+    }
+
+    public void CommitTransaction()
+    {
+        if (CurrentTransaction is SavepointTransaction savepoint)
+        {
+            savepoint.Commit();
+        }
+        else
+        {
+            connection.CommitTransaction();
+        }
+    }
+
+    public Task CommitTransactionAsync(CancellationToken cancellationToken = default) =>
+        CurrentTransaction is SavepointTransaction savepoint
+            ? savepoint.CommitAsync(cancellationToken)
+            : connection.CommitTransactionAsync(cancellationToken);
+
+    public void RollbackTransaction()
+    {
+        if (CurrentTransaction is SavepointTransaction savepoint)
+        {
+            savepoint.Rollback();
+        }
+        else
+        {
+            connection.RollbackTransaction();
+        }
+    }
+
+    public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) =>
+        CurrentTransaction is SavepointTransaction savepoint
+            ? savepoint.RollbackAsync(cancellationToken)
+            : connection.RollbackTransactionAsync(cancellationToken);
+
+    public IDbContextTransaction? UseTransaction(DbTransaction? transaction) =>
+        UseTransaction(transaction, Guid.NewGuid());
+
+    public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
+        _joined is null ? connection.UseTransaction(transaction, transactionId) : Keep(transaction);
+
+    public Task<IDbContextTransaction?> UseTransactionAsync(
+        DbTransaction? transaction,
+        CancellationToken cancellationToken = default
+    ) => UseTransactionAsync(transaction, Guid.NewGuid(), cancellationToken);
+
+    public Task<IDbContextTransaction?> UseTransactionAsync(
+        DbTransaction? transaction,
+        Guid transactionId,
+        CancellationToken cancellationToken = default
+    ) =>
+        _joined is null
+            ? connection.UseTransactionAsync(transaction, transactionId, cancellationToken)
+            : Task.FromResult(Keep(transaction));
+
+    public void EnlistTransaction(Transaction? transaction) =>
+        Enlistment.EnlistTransaction(transaction);
+
+    public void ResetState() => connection.ResetState();
+
+    public Task ResetStateAsync(CancellationToken cancellationToken = default) =>
+        connection.ResetStateAsync(cancellationToken);
+
+    private SavepointTransaction CreateSavepoint(NpgsqlTransaction joined, IsolationLevel level)
+    {
+        if (level != IsolationLevel.Unspecified && level != joined.IsolationLevel)
+        {
+            throw new InvalidOperationException(
+                $"A transaction with the isolation level {level} cannot begin in a function, "
+                    + "because it is a part of the function's transaction. Omit the level, and lock "
+                    + "rows with SELECT ... FOR UPDATE."
+            );
+        }
+
+        _savepoints.RemoveAll(static savepoint => savepoint.HasEnded);
+        return new SavepointTransaction(joined);
+    }
+
+    private IDbContextTransaction? Keep(DbTransaction? transaction) =>
+        transaction == _joined
+            ? CurrentTransaction
+            : throw new InvalidOperationException(
+                "The context uses the function's transaction and cannot switch to another one. "
+                    + "Create a separate context with IDbContextFactory."
+            );
+}

@@ -1,0 +1,40 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>
+/// Prepares the options of a context for use in functions. The additions have no effect until a
+/// context joins a transaction. All contexts therefore share their model and compiled queries.
+/// </summary>
+internal static class JoinableOptions
+{
+    public static void Apply(DbContextOptionsBuilder options)
+    {
+        var relational = options
+            .Options.Extensions.OfType<RelationalOptionsExtension>()
+            .FirstOrDefault();
+        if (relational is null && options.IsConfigured)
+        {
+            // Tests can use a provider that is not relational, such as the in-memory provider.
+            return;
+        }
+
+        options.ReplaceService<IDbContextTransactionManager, ContextTransactions>();
+        options.AddInterceptors(TransactionGuard.Instance);
+        if (
+            relational?.ExecutionStrategyFactory is { } ordinary
+            && options.Options.Extensions.Any(IsNpgsql)
+        )
+        {
+            new NpgsqlDbContextOptionsBuilder(options).ExecutionStrategy(
+                dependencies => new RetrySwitch(ordinary(dependencies), dependencies)
+            );
+        }
+    }
+
+    private static bool IsNpgsql(IDbContextOptionsExtension extension) =>
+        extension.GetType().Assembly == typeof(NpgsqlDbContextOptionsBuilder).Assembly;
+}

@@ -1,0 +1,99 @@
+using System.Data;
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>
+/// A transaction that code has begun in a function. A commit keeps its changes in the function's
+/// transaction. A rollback, or disposal without a commit, undoes them.
+/// </summary>
+internal sealed class SavepointTransaction(NpgsqlTransaction outer)
+    : IDbContextTransaction,
+        IInfrastructure<DbTransaction>
+{
+    private readonly NpgsqlConnection _connection = outer.Connection!;
+
+    public Guid TransactionId { get; } = Guid.NewGuid();
+
+    /// <summary>Name of the savepoint.</summary>
+    public string Name => $"wv_{TransactionId:N}";
+
+    public bool HasEnded { get; private set; }
+
+    public bool SupportsSavepoints => true;
+
+    public DbTransaction Instance => outer;
+
+    private bool NeedsRollback => !HasEnded && _connection.State == ConnectionState.Open;
+
+    public void Commit()
+    {
+        ThrowIfEnded();
+        outer.Release(Name);
+        HasEnded = true;
+    }
+
+    public async Task CommitAsync(CancellationToken cancellationToken = default)
+    {
+        ThrowIfEnded();
+        await outer.ReleaseAsync(Name, cancellationToken);
+        HasEnded = true;
+    }
+
+    public void Rollback()
+    {
+        ThrowIfEnded();
+        HasEnded = true;
+        outer.Rollback(Name);
+        outer.Release(Name);
+    }
+
+    /// <remarks>Ignores the token, because the function must not commit these changes.</remarks>
+    public async Task RollbackAsync(CancellationToken cancellationToken = default)
+    {
+        ThrowIfEnded();
+        HasEnded = true;
+        await outer.RollbackAsync(Name, CancellationToken.None);
+        await outer.ReleaseAsync(Name, CancellationToken.None);
+    }
+
+    public void CreateSavepoint(string name) => outer.Save(name);
+
+    public Task CreateSavepointAsync(string name, CancellationToken cancellationToken = default) =>
+        outer.SaveAsync(name, cancellationToken);
+
+    public void RollbackToSavepoint(string name) => outer.Rollback(name);
+
+    public Task RollbackToSavepointAsync(
+        string name,
+        CancellationToken cancellationToken = default
+    ) => outer.RollbackAsync(name, cancellationToken);
+
+    public void ReleaseSavepoint(string name) => outer.Release(name);
+
+    public Task ReleaseSavepointAsync(string name, CancellationToken cancellationToken = default) =>
+        outer.ReleaseAsync(name, cancellationToken);
+
+    public void Dispose()
+    {
+        if (NeedsRollback)
+        {
+            Rollback();
+        }
+    }
+
+    public ValueTask DisposeAsync() => NeedsRollback ? new(RollbackAsync()) : default;
+
+    private void ThrowIfEnded()
+    {
+        if (HasEnded)
+        {
+            throw new InvalidOperationException(
+                "The transaction has already been committed or rolled back."
+            );
+        }
+    }
+}

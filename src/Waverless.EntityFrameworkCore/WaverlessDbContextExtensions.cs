@@ -1,0 +1,160 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Waverless.EntityFrameworkCore;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Extension methods that let functions use Entity Framework Core in their commit.</summary>
+public static class WaverlessDbContextExtensions
+{
+    /// <summary>
+    /// Registers a scoped context that uses the database transaction of the running function or workflow
+    /// step, and is an ordinary context elsewhere. The context configures itself in <c>OnConfiguring</c>.
+    /// </summary>
+    /// <remarks>
+    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// </remarks>
+    /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
+    /// <param name="services">The host's services.</param>
+    public static IServiceCollection AddWaverlessDbContext<TContext>(
+        this IServiceCollection services
+    )
+        where TContext : DbContext => services.AddWaverlessDbContext<TContext>(static _ => { });
+
+    /// <summary>
+    /// Registers a scoped context that uses the database transaction of the running function or workflow
+    /// step, and is an ordinary context elsewhere.
+    /// </summary>
+    /// <remarks>
+    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// </remarks>
+    /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configure">Configures the context, usually with <c>UseNpgsql</c>.</param>
+    public static IServiceCollection AddWaverlessDbContext<TContext>(
+        this IServiceCollection services,
+        Action<DbContextOptionsBuilder> configure
+    )
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return Add<TContext>(
+            services,
+            (_, options) => configure(options),
+            ServiceLifetime.Singleton
+        );
+    }
+
+    /// <summary>
+    /// Registers a scoped context that uses the database transaction of the running function or workflow
+    /// step, and is an ordinary context elsewhere.
+    /// </summary>
+    /// <remarks>
+    /// The options are created for each scope, so they can use scoped services. Also registers a scoped
+    /// <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// </remarks>
+    /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configure">Configures the context, usually with <c>UseNpgsql</c>.</param>
+    public static IServiceCollection AddWaverlessDbContext<TContext>(
+        this IServiceCollection services,
+        Action<IServiceProvider, DbContextOptionsBuilder> configure
+    )
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return Add<TContext>(services, configure, ServiceLifetime.Scoped);
+    }
+
+    /// <summary>
+    /// Registers a scoped context that uses the database transaction of the running function or workflow
+    /// step, and is an ordinary context elsewhere.
+    /// </summary>
+    /// <remarks>
+    /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// </remarks>
+    /// <typeparam name="TService">Type under which the context is also registered.</typeparam>
+    /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configure">Configures the context, usually with <c>UseNpgsql</c>.</param>
+    public static IServiceCollection AddWaverlessDbContext<TService, TContext>(
+        this IServiceCollection services,
+        Action<DbContextOptionsBuilder> configure
+    )
+        where TService : class
+        where TContext : DbContext, TService =>
+        AddAlias<TService, TContext>(services.AddWaverlessDbContext<TContext>(configure));
+
+    /// <summary>
+    /// Registers a scoped context that uses the database transaction of the running function or workflow
+    /// step, and is an ordinary context elsewhere.
+    /// </summary>
+    /// <remarks>
+    /// The options are created for each scope, so they can use scoped services. Also registers a scoped
+    /// <see cref="IDbContextFactory{TContext}"/> for ordinary contexts.
+    /// </remarks>
+    /// <typeparam name="TService">Type under which the context is also registered.</typeparam>
+    /// <typeparam name="TContext">The context. Its constructor must take its options.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configure">Configures the context, usually with <c>UseNpgsql</c>.</param>
+    public static IServiceCollection AddWaverlessDbContext<TService, TContext>(
+        this IServiceCollection services,
+        Action<IServiceProvider, DbContextOptionsBuilder> configure
+    )
+        where TService : class
+        where TContext : DbContext, TService =>
+        AddAlias<TService, TContext>(services.AddWaverlessDbContext<TContext>(configure));
+
+    private static IServiceCollection Add<TContext>(
+        IServiceCollection services,
+        Action<IServiceProvider, DbContextOptionsBuilder> configure,
+        ServiceLifetime optionsLifetime
+    )
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (
+            !Array.Exists(
+                typeof(TContext).GetConstructors(),
+                constructor =>
+                    Array.Exists(
+                        constructor.GetParameters(),
+                        parameter =>
+                            parameter.ParameterType.IsAssignableTo(typeof(DbContextOptions))
+                    )
+            )
+        )
+        {
+            var name = typeof(TContext).Name;
+            throw new ArgumentException(
+                $"'{name}' needs a public constructor that takes DbContextOptions<{name}> and passes "
+                    + "them to its base class."
+            );
+        }
+
+        // An earlier AddDbContext has registered options with a lifetime of its own.
+        var earlier = services.FirstOrDefault(service =>
+            service.ServiceType == typeof(DbContextOptions<TContext>)
+        );
+        services.AddDbContextFactory<TContext>(
+            (provider, options) =>
+            {
+                configure(provider, options);
+                JoinableOptions.Apply(options);
+            },
+            earlier?.Lifetime ?? optionsLifetime
+        );
+        services.TryAddSingleton<ContextJoiner<TContext>>();
+        services.RemoveAll<TContext>();
+        return services.AddScoped(provider =>
+            provider.GetRequiredService<ContextJoiner<TContext>>().Create(provider)
+        );
+    }
+
+    private static IServiceCollection AddAlias<TService, TContext>(IServiceCollection services)
+        where TService : class
+        where TContext : DbContext, TService =>
+        typeof(TService) == typeof(TContext)
+            ? services
+            : services.AddScoped<TService>(provider => provider.GetRequiredService<TContext>());
+}

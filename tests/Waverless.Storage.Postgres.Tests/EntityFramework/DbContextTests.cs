@@ -1,0 +1,402 @@
+using System.Data;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Npgsql;
+using Waverless.Hosting;
+using Waverless.Invocations;
+using Waverless.Runtime;
+using Waverless.Storage.Postgres.Guides;
+using Waverless.Workflows;
+
+namespace Waverless.Storage.Postgres.EntityFramework;
+
+/// <summary>A context from <c>AddWaverlessDbContext</c>, inside and outside functions.</summary>
+[ExpectsLog(
+    LogId.FunctionThrew,
+    EfLogId.SaveFailed,
+    EfLogId.ConnectionFailed,
+    EfLogId.CommandFailed,
+    EfLogId.TransactionFailed
+)]
+public sealed class DbContextTests : IAsyncDisposable
+{
+    private static readonly Func<ShopDb, int> CountOrders = EF.CompileQuery(
+        (ShopDb db) => db.Orders.Count()
+    );
+
+    private readonly string _database = SharedServer.NewSchema();
+    private IHost? _host;
+    private Func<IServiceProvider, Task>? _code;
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_host is not null)
+        {
+            await _host.StopAsync();
+            await ((IAsyncDisposable)_host).DisposeAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Changes_are_committed_only_if_the_function_returns_and_retries_stay_on_outside()
+    {
+        await StartAsync(AddShop);
+
+        var kept = await RunAsync<ShopDb>(async db =>
+        {
+            Assert.False(db.Database.CreateExecutionStrategy().RetriesOnFailure);
+            await AddAsync(db, 1);
+            Assert.Equal(1, CountOrders(db));
+            Assert.Equal("", await IdsAsync());
+        });
+        var undone = await RunAsync<ShopDb>(async db =>
+        {
+            await AddAsync(db, 2);
+            throw new InvalidOperationException("no");
+        });
+
+        Assert.True(kept.IsCompleted, kept.Error);
+        Assert.Equal(InvocationStatus.Failed, undone.Status);
+        await using var scope = _host!.Services.CreateAsyncScope();
+        var outside = scope.ServiceProvider.GetRequiredService<ShopDb>();
+        var strategy = outside.Database.CreateExecutionStrategy();
+        Assert.True(strategy.RetriesOnFailure);
+        Assert.Null(outside.Database.CurrentTransaction);
+        await AddAsync(outside, 3);
+        await strategy.ExecuteAsync(async () =>
+        {
+            await using var own = await outside.Database.BeginTransactionAsync(
+                IsolationLevel.Serializable
+            );
+            await AddAsync(outside, 4);
+            await own.CommitAsync();
+        });
+        Assert.Equal(3, CountOrders(outside));
+        Assert.Equal("1 3 4", await IdsAsync());
+    }
+
+    [Fact]
+    public async Task Parameters_services_and_aliases_share_one_context_but_the_factory_does_not_join()
+    {
+        await StartAsync(services =>
+            services
+                .AddWaverlessDbContext<DbContext, ShopDb>(
+                    (provider, options) =>
+                        options
+                            .UseNpgsql(_database)
+                            .AddInterceptors(provider.GetRequiredService<SaveCounter>())
+                )
+                .AddScoped<SaveCounter>()
+                .AddScoped<Repository>()
+        );
+
+        var result = await RunAsync<IServiceProvider>(async services =>
+        {
+            var db = services.GetRequiredService<ShopDb>();
+            Assert.Same(db, services.GetRequiredService<Repository>().Db);
+            await AddAsync(db, 1);
+            Assert.Equal(1, services.GetRequiredService<SaveCounter>().Saves);
+            await using var separate = await services
+                .GetRequiredService<IDbContextFactory<ShopDb>>()
+                .CreateDbContextAsync();
+            await AddAsync(separate, 2);
+            throw new InvalidOperationException("the end");
+        });
+
+        Assert.Contains("the end", result.Error);
+        Assert.Equal("2", await IdsAsync());
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed)]
+    public async Task Each_attempt_of_a_workflow_step_has_its_own_transaction()
+    {
+        var attempts = 0;
+        await StartAsync(
+            AddShop,
+            waverless =>
+                waverless.AddWorkflow(
+                    "shop/flow",
+                    async (WorkflowContext flow, byte[] _) =>
+                    {
+                        await flow.Step(
+                            "first",
+                            () => AddAsync(flow.Services.GetRequiredService<ShopDb>(), 1)
+                        );
+                        await flow.Step(
+                            "second",
+                            async () =>
+                            {
+                                await AddAsync(
+                                    flow.Services.GetRequiredService<ShopDb>(),
+                                    10 + ++attempts
+                                );
+                                return attempts == 1 ? throw new IOException("again") : attempts;
+                            }
+                        );
+                    }
+                )
+        );
+        var workflows = _host!.Services.GetRequiredService<IWorkflows>();
+
+        var ended = await workflows.WaitAsync("shop/flow", await workflows.StartAsync("shop/flow"));
+
+        Assert.Equal(WorkflowState.Succeeded, ended!.State);
+        Assert.Equal("1 12", await IdsAsync());
+    }
+
+    [Theory]
+    [InlineData(false, "1 4 6")]
+    [InlineData(true, "")]
+    public async Task Transactions_in_a_function_are_savepoints(bool throws, string ids)
+    {
+        await StartAsync(AddShop);
+
+        var result = await RunAsync<ShopDb>(async db =>
+        {
+            await using (var kept = await db.Database.BeginTransactionAsync())
+            {
+                await AddAsync(db, 1);
+                await kept.CommitAsync();
+            }
+
+            await using (await db.Database.BeginTransactionAsync(IsolationLevel.ReadCommitted))
+            {
+                await AddAsync(db, 2);
+                await Assert.ThrowsAsync<PostgresException>(() =>
+                    db.Database.ExecuteSqlRawAsync("SELECT 1 / 0")
+                );
+            }
+
+            InSavepoints(db);
+            await db.Database.BeginTransactionAsync();
+            await AddAsync(db, 5);
+            await db.Database.RollbackTransactionAsync();
+            await db.Database.UseTransactionAsync(
+                db.Database.CurrentTransaction!.GetDbTransaction()
+            );
+            await AddAsync(db, 6);
+            Assert.False(throws, "the end");
+        });
+
+        Assert.True(result.IsCompleted != throws, result.Error);
+        Assert.Equal(ids, await IdsAsync());
+
+        static void InSavepoints(ShopDb db)
+        {
+            using (db.Database.BeginTransaction())
+            {
+                db.Orders.Add(new Order(3, "tea"));
+                db.SaveChanges();
+            }
+
+            db.Database.BeginTransaction();
+            db.Orders.Add(new Order(4, "tea"));
+            db.SaveChanges();
+            db.Database.CommitTransaction();
+        }
+    }
+
+    [Theory]
+    [InlineData("commit", "Do not commit or roll back")]
+    [InlineData("rollback", "Do not commit or roll back")]
+    [InlineData("isolation", "isolation level Serializable cannot begin")]
+    [InlineData("leave", "cannot switch to another one")]
+    [InlineData("reconnect", "connection was lost")]
+    public async Task A_context_cannot_leave_the_transaction_of_its_function(
+        string how,
+        string error
+    )
+    {
+        await StartAsync(AddShop);
+
+        var result = await RunAsync<ShopDb>(async db =>
+        {
+            await AddAsync(db, 1);
+            await (
+                how switch
+                {
+                    "commit" => db.Database.CommitTransactionAsync(),
+                    "rollback" => db.Database.CurrentTransaction!.RollbackAsync(),
+                    "isolation" => db.Database.BeginTransactionAsync(IsolationLevel.Serializable),
+                    "leave" => db.Database.UseTransactionAsync(null),
+                    _ => Assert.ThrowsAnyAsync<Exception>(() =>
+                        db.Database.ExecuteSqlRawAsync(
+                            "SELECT pg_terminate_backend(pg_backend_pid())"
+                        )
+                    ),
+                }
+            );
+            await AddAsync(db, 2);
+        });
+
+        Assert.Contains(error, result.Error);
+        Assert.Equal("", await IdsAsync());
+    }
+
+    [Fact]
+    public async Task A_context_for_other_tables_is_refused_in_functions()
+    {
+        var other = SharedServer.NewSchema();
+        await StartAsync(services =>
+            services.AddWaverlessDbContext<ShopDb>(options => options.UseNpgsql(other))
+        );
+
+        var result = await RunAsync<ShopDb>(db => AddAsync(db, 1));
+
+        Assert.Contains(
+            "'ShopDb' cannot join the function's transaction: it connects to",
+            result.Error
+        );
+        Assert.Equal("", await IdsAsync());
+    }
+
+    [Fact]
+    public async Task A_context_with_another_address_of_the_same_database_joins()
+    {
+        var alias = new NpgsqlConnectionStringBuilder(_database);
+        alias.Host += "/.";
+        await StartAsync(services =>
+            services.AddWaverlessDbContext<ShopDb>(options =>
+                options.UseNpgsql(alias.ConnectionString)
+            )
+        );
+
+        var result = await RunAsync<ShopDb>(async db =>
+        {
+            await AddAsync(db, 1);
+            Assert.Equal("", await IdsAsync());
+        });
+
+        Assert.True(result.IsCompleted, result.Error);
+        Assert.Equal("1", await IdsAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_context_can_configure_itself_unless_it_enables_retries(bool retries)
+    {
+        await StartAsync(services =>
+            services
+                .AddSingleton(new OwnSettings(_database, retries))
+                .AddWaverlessDbContext<OwnDb>()
+        );
+
+        var result = await RunAsync<OwnDb>(db =>
+            db.Database.ExecuteSqlRawAsync("INSERT INTO orders VALUES (1, 'tea')")
+        );
+
+        Assert.Equal(
+            retries,
+            result.Error?.Contains(
+                "Move the call of EnableRetryOnFailure",
+                StringComparison.Ordinal
+            ) == true
+        );
+        Assert.Equal(retries ? "" : "1", await IdsAsync());
+    }
+
+    [Fact]
+    public void A_context_without_options_is_refused_at_registration()
+    {
+        var refusal = Assert.Throws<ArgumentException>(() =>
+            new ServiceCollection().AddWaverlessDbContext<BareDb>()
+        );
+
+        Assert.Contains("DbContextOptions<BareDb>", refusal.Message);
+    }
+
+    [Fact]
+    public async Task An_enum_that_only_the_context_maps_is_refused_with_the_fix()
+    {
+        await SqlDatabase.RunAsync(_database, ParcelDb.Tables);
+        await StartAsync(services =>
+            services.AddWaverlessDbContext<ParcelDb>(options =>
+                options.UseNpgsql(_database, npgsql => npgsql.MapEnum<Weight>("weight", Schema))
+            )
+        );
+
+        var result = await RunAsync<ParcelDb>(db => db.Parcels.CountAsync());
+
+        Assert.Contains(
+            "does not map the enum 'Weight'. Register an NpgsqlDataSource",
+            result.Error
+        );
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.ContextNotJoined)]
+    public async Task Without_UsePostgres_the_context_is_ordinary_in_functions()
+    {
+        await StartAsync(AddShop, usesPostgres: false);
+
+        var result = await RunAsync<ShopDb>(async db =>
+        {
+            await AddAsync(db, 1);
+            Assert.Equal("1", await IdsAsync());
+        });
+
+        Assert.True(result.IsCompleted, result.Error);
+    }
+
+    /// <summary>Other tests have a type with the same name in their schemas.</summary>
+    private string Schema => new NpgsqlConnectionStringBuilder(_database).SearchPath!;
+
+    private static Task<int> AddAsync(ShopDb db, int id)
+    {
+        db.Orders.Add(new Order(id, "tea"));
+        return db.SaveChangesAsync();
+    }
+
+    private void AddShop(IServiceCollection services) =>
+        services.AddWaverlessDbContext<ShopDb>(options =>
+            options.UseNpgsql(_database, npgsql => npgsql.EnableRetryOnFailure())
+        );
+
+    private async Task StartAsync(
+        Action<IServiceCollection> register,
+        Action<IWaverlessBuilder>? configure = null,
+        bool usesPostgres = true
+    )
+    {
+        await SqlDatabase.RunAsync(_database, SqlDatabase.Tables);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.ConfigureContainer(
+            new DefaultServiceProviderFactory(
+                new() { ValidateScopes = true, ValidateOnBuild = true }
+            )
+        );
+        register(builder.Services);
+        builder.Services.AddWaverless(waverless =>
+        {
+            (usesPostgres ? waverless.UsePostgres(_database) : waverless.UseMemory()).AddFunction(
+                "shop/run",
+                (FunctionContext context) => _code!(context.Services)
+            );
+            configure?.Invoke(waverless);
+        });
+        _host = builder.Build();
+        await _host.StartAsync();
+    }
+
+    private ValueTask<InvocationResult> RunAsync<T>(Func<T, Task> code)
+        where T : notnull
+    {
+        _code = services => code(services.GetRequiredService<T>());
+        return _host!
+            .Services.GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(new InvocationRequest("shop/run", SqlDatabase.Json(0)));
+    }
+
+    private async Task<string> IdsAsync() =>
+        (string)
+            (
+                await SqlDatabase.RunAsync(
+                    _database,
+                    "SELECT coalesce(string_agg(id::text, ' ' ORDER BY id), '') FROM orders"
+                )
+            )!;
+}
