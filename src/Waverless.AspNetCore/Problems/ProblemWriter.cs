@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting.Cluster;
 
 namespace Waverless.AspNetCore.Problems;
 
@@ -16,6 +18,14 @@ internal static class ProblemWriter
 
     public static Task WriteAsync(HttpContext context, Problem problem)
     {
+        if (
+            problem.Kind == StatusTable.StorageFailed
+            && context.RequestServices?.GetService<ISharedDatabase>() is not null
+        )
+        {
+            problem = problem with { Kind = StatusTable.DatabaseFailed };
+        }
+
         var kind = problem.Kind;
         // Makes the problem available to the host's middleware.
         context.Features.Set(problem);

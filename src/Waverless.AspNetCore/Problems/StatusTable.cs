@@ -218,6 +218,12 @@ internal static class StatusTable
         "storage_failed",
         "The store failed"
     );
+
+    /// <summary>
+    /// Replaces <see cref="StorageFailed"/> if the data is in a database, whose outages are temporary.
+    /// Not retryable, because a commit that the database has not confirmed may have taken effect.
+    /// </summary>
+    public static readonly ProblemKind DatabaseFailed = StorageFailed with { Status = 503 };
     public static readonly ProblemKind NotMultipart = new(
         415,
         "not_multipart",

@@ -1,4 +1,5 @@
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -64,10 +65,12 @@ internal sealed class ShardRelease(LeaseParts parts)
                 try
                 {
                     await ReleaseAsync(view, plan, ShardsMax);
+                    parts.Health.Clear(WorkKind.ShardMove, "other nodes");
                 }
                 catch (StorageException failure)
                 {
                     LeaseLog.ReleaseFailed(parts.Logger, failure.Message);
+                    parts.Health.Fail(WorkKind.ShardMove, "other nodes", failure.Message);
                 }
                 finally
                 {

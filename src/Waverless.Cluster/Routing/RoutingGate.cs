@@ -51,6 +51,6 @@ internal sealed class RoutingGate(PartitionOwners homes, TimeProvider time)
     /// <summary>Returns the reason why a partition is not served.</summary>
     public string GetClosedReason(PartitionId p) =>
         homes.SuspendReason
-        ?? $"{p} has been moving to or from this node for {MoveLimits.GateTimeout.TotalSeconds} s. "
-            + "Try again later.";
+        ?? $"{p} has been unavailable for {MoveLimits.GateTimeout.TotalSeconds} s, because it is moving "
+            + "or being loaded. Try again later.";
 }

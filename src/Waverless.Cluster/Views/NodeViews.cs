@@ -117,7 +117,19 @@ internal sealed class NodeViews
             };
         }
 
-        var answer = await view.ReadAsync(new ViewQuery(request.Arguments), ct);
+        ViewResponse answer;
+        try
+        {
+            answer = await view.ReadAsync(new ViewQuery(request.Arguments), ct);
+        }
+        catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
+        {
+            answer = ViewResponse.Error(
+                ViewResponse.NodeUnresponsive,
+                $"Node {_self} cannot read its data: {failure.Message}"
+            );
+        }
+
         return new ViewReply
         {
             Json = UnsafeByteOperations.UnsafeWrap(answer.Json),

@@ -414,7 +414,12 @@ internal sealed partial class LockLeases
         }
         catch (StorageException failure)
         {
-            return CommitResult.Rejected(CommitRejection.StorageFailed, failure.Message);
+            return CommitResult.Rejected(
+                failure.Error == StorageError.Unavailable
+                    ? CommitRejection.Unavailable
+                    : CommitRejection.StorageFailed,
+                failure.Message
+            );
         }
     }
 

@@ -270,7 +270,7 @@ internal sealed class BatchCalls
             CommitRejection.TooLarge => InvocationStatus.TooLarge,
             CommitRejection.CrossPartition => InvocationStatus.PermissionDenied,
             CommitRejection.QuotaExceeded => InvocationStatus.QuotaExceeded,
-            CommitRejection.Closed => InvocationStatus.Unavailable,
+            CommitRejection.Closed or CommitRejection.Unavailable => InvocationStatus.Unavailable,
             _ when result.Status == CommitStatus.ConditionFailed => InvocationStatus.Conflict,
             _ => InvocationStatus.StorageFailed,
         };

@@ -41,7 +41,7 @@ internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeR
         }
         catch (StorageException failure)
         {
-            return Failed(request, InvocationStatus.StorageFailed, failure.Message);
+            return Failed(request, CommitFailures.StatusOf(failure), failure.Message);
         }
     }
 

@@ -3,7 +3,7 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
-/// <summary>Converts the result of a failed commit to the result of the invocation.</summary>
+/// <summary>Converts a failed commit or read to the result of the invocation.</summary>
 internal static class CommitFailures
 {
     public static InvocationStatus StatusOf(in CommitResult result) =>
@@ -26,6 +26,11 @@ internal static class CommitFailures
                 _ => InvocationStatus.StorageFailed,
             },
         };
+
+    public static InvocationStatus StatusOf(StorageException failure) =>
+        failure.Error == StorageError.Unavailable
+            ? InvocationStatus.Unavailable
+            : InvocationStatus.StorageFailed;
 
     public static InvocationResult ToResult(in CommitResult result, FunctionAddress function) =>
         InvocationResult.Fail(

@@ -120,7 +120,7 @@ internal sealed partial class InvocationHost
         }
         catch (StorageException failure)
         {
-            return Failed(InvocationStatus.StorageFailed, failure.Message);
+            return Failed(CommitFailures.StatusOf(failure), failure.Message);
         }
         catch (InvocationRefusedException refused)
         {

@@ -270,12 +270,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
     }
 
     private static InvocationRefusedException ToException(StorageException failure) =>
-        new(
-            failure.Error == StorageError.Unavailable
-                ? InvocationStatus.Unavailable
-                : InvocationStatus.StorageFailed,
-            failure.Message
-        );
+        new(CommitFailures.StatusOf(failure), failure.Message);
 
     private static ObjectDisposedException Closed() =>
         new(

@@ -99,7 +99,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         catch (StorageException failure)
         {
             return InvocationResult
-                .Fail(InvocationStatus.StorageFailed, failure.Message)
+                .Fail(CommitFailures.StatusOf(failure), failure.Message)
                 .WithFunction(function.Address);
         }
         finally

@@ -50,6 +50,8 @@ internal static class InvocationOutcome
                 };
             case KvWriteException refused:
                 return CommitFailures.ToResult(refused.Result, call.Address);
+            case StorageException { Error: StorageError.Unavailable }:
+                return InvocationResult.Fail(InvocationStatus.Unavailable, exception.Message);
             case OperationCanceledException
                 when OfInterrupt(call, environment.Time.GetTimestamp(), caller) is { } interrupted:
                 return interrupted;
