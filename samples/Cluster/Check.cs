@@ -1,8 +1,23 @@
+using Samples;
+using Waverless.Shared;
+
 namespace ClusterSample;
 
 /// <summary>Assertions for the steps of <c>--check</c>. A failed assertion throws.</summary>
 internal static class Check
 {
+    /// <summary>
+    /// Checks the logs of all nodes. The steps kill, freeze and update nodes, so events fail or wait.
+    /// </summary>
+    public static LogCheck Log { get; } =
+        new([
+            .. LogGroups.Of(Faults.Peers | Faults.Store | Faults.Database),
+            LogId.EventFailed,
+            LogId.BatchFailed,
+            LogId.FunctionAwaited,
+            LogId.FunctionMissing,
+        ]);
+
     public static void Demand(bool holds, string otherwise)
     {
         if (!holds)

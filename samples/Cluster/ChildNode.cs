@@ -10,6 +10,7 @@ internal sealed class ChildNode : IAsyncDisposable
     private static readonly TimeSpan ReadyMax = TimeSpan.FromSeconds(60);
 
     private readonly Process _process;
+    private readonly Action<string> _checkLog = Check.Log.WatchConsole();
     private readonly TaskCompletionSource<Uri> _ready = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -110,6 +111,7 @@ internal sealed class ChildNode : IAsyncDisposable
         }
         else if (line is not null)
         {
+            _checkLog(line);
             Console.WriteLine($"  [process {ProcessId}] {line}");
         }
     }

@@ -45,6 +45,7 @@ internal static class ClusterCheck
             }
         }
 
+        failed += Check.Log.Verify() ? 0 : 1;
         Console.WriteLine(failed == 0 ? $"All {steps.Length} steps passed." : $"{failed} failed.");
         return failed == 0;
     }

@@ -20,8 +20,6 @@ internal static class NodeProcess
             new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
         );
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
-        // Connections break on purpose in this sample, and membership logs the changes that matter.
-        builder.Logging.AddFilter("Waverless.Transport", LogLevel.Error);
         builder.Services.AddSingleton<PriceList>();
         builder.Services.AddSingleton(new MailFolder(arguments.Mails));
         using var counts = new InvocationCounts();

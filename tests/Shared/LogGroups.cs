@@ -82,6 +82,7 @@ internal static class LogGroups
                 LogId.ReleaseFailed,
                 LogId.LeaveFailed,
                 LogId.CommitUnresolved,
+                LogId.WaitingForDatabase,
             ]
         ),
         (Faults.Clock, [LogId.ClockSetBack, LogId.ClockWasAhead]),
