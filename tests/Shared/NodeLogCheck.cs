@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Waverless.Shared;
 using Xunit.v3;
 
 [assembly: NodeLogCheck]

@@ -43,6 +43,10 @@ internal sealed class ClosingLoggers(ILoggerFactory inner) : ILoggerFactory
             TState state,
             Exception? exception,
             Func<TState, Exception?, string> formatter
-        ) => inner.Log(loggers.Lower(logLevel), eventId, state, exception, formatter);
+        )
+        {
+            var level = loggers.Lower(logLevel);
+            inner.Log(level, eventId, state, exception, formatter);
+        }
     }
 }

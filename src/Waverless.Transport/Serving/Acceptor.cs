@@ -60,14 +60,16 @@ internal sealed class Acceptor(TransportNode node, ITransportHandler handler)
         {
             node.Metrics.ReceiveRejected(e.Code);
             var level = node.IsStopped ? LogLevel.Debug : LogLevel.Warning;
-            Log.Refused(node.Logger, level, $"node {channel.Peer}", e.Message);
+            var remote = $"node {channel.Peer}";
+            Log.Refused(node.Logger, level, remote, e.Message);
             await RejectAsync(channel, e, patience.Token);
         }
         catch (Exception e) when (e is not (ObjectDisposedException or OutOfMemoryException))
         {
             // An IOException means that the other node has disconnected, usually because it stops.
             var level = e is IOException || node.IsStopped ? LogLevel.Debug : LogLevel.Warning;
-            Log.Refused(node.Logger, level, $"node {channel.Peer}", e.Message);
+            var remote = $"node {channel.Peer}";
+            Log.Refused(node.Logger, level, remote, e.Message);
             channel.Abort(TransportErrorCode.Malformed);
         }
         catch (ObjectDisposedException)

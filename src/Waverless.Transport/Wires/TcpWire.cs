@@ -159,7 +159,8 @@ internal sealed class TcpWire(TransportOptions options) : IWire
                 isInterrupted && verdict.RejectionReason is null
                     ? LogLevel.Debug
                     : LogLevel.Warning;
-            Log.Refused(options.Logger, level, Remote(socket), why);
+            var remote = Remote(socket);
+            Log.Refused(options.Logger, level, remote, why);
             socket.Dispose();
         }
         finally
