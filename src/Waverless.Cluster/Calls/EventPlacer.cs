@@ -66,13 +66,14 @@ internal sealed class EventPlacer(
     public async ValueTask<FunctionOutcome?> RunAsync(
         CallPlace place,
         DeployedFunction function,
+        string storedName,
         PendingEvent pending,
         PartitionId home,
         CancellationToken ct
     )
     {
         var lost = new HashSet<NodeId>();
-        var request = EventCodec.Encode(home, function.Address.Function, pending);
+        var request = EventCodec.Encode(home, storedName, pending);
         while (place.Node is { } node)
         {
             pending.MayHaveDuplicate = true;

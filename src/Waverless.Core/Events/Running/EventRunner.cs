@@ -302,7 +302,7 @@ internal sealed partial class EventRunner(
         }
 
         var ends = pending.Run?.Token ?? functions.Stopping;
-        return await nodes.RunAsync(place, function, pending, lane.Inbox.Id, ends);
+        return await nodes.RunAsync(place, function, lane.Function, pending, lane.Inbox.Id, ends);
     }
 
     /// <summary>

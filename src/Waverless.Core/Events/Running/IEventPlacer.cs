@@ -18,6 +18,9 @@ internal interface IEventPlacer
     /// </summary>
     /// <param name="place">Node to try first.</param>
     /// <param name="function">Function to run.</param>
+    /// <param name="storedName">
+    /// Name under which the event is stored. It is a former name if the function was renamed.
+    /// </param>
     /// <param name="pending">The event. This method sets its <c>MayHaveDuplicate</c> property.</param>
     /// <param name="home">Partition of the event.</param>
     /// <param name="ct">Cancels the operation.</param>
@@ -25,6 +28,7 @@ internal interface IEventPlacer
     ValueTask<FunctionOutcome?> RunAsync(
         CallPlace place,
         DeployedFunction function,
+        string storedName,
         PendingEvent pending,
         PartitionId home,
         CancellationToken ct

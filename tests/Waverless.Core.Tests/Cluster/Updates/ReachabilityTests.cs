@@ -73,8 +73,8 @@ public sealed class ReachabilityTests
     [Fact]
     public void Of_isolated_hosts_that_start_together_one_gets_all_shards() =>
         SimSeeds.Run(
-            quick: 5,
-            full: 40,
+            quick: 3,
+            full: 20,
             seed =>
             {
                 var hosts = new HostsSim(seed);

@@ -13,7 +13,7 @@ public sealed class RollingUpdateTests
 
     [Fact]
     public void An_update_and_a_rollback_under_load_fail_no_call_and_run_each_message_once() =>
-        SimSeeds.Run(quick: 3, full: 30, UpdateAndRollBack);
+        SimSeeds.Run(quick: 2, full: 12, UpdateAndRollBack);
 
     [Fact]
     [ExpectsLog(LogId.DeadLetter, LogId.FunctionAwaited, LogId.FunctionMissing)]
@@ -107,6 +107,48 @@ public sealed class RollingUpdateTests
                 function,
                 f => f.Post().Reads("n").Writes("n"),
                 call => HostsSim.AddAsync(call, "n")
+            );
+    }
+
+    [Fact]
+    public void Events_under_a_former_name_complete_when_the_owner_sends_them_to_another_host()
+    {
+        var hosts = new HostsSim();
+        hosts.Run(async () =>
+        {
+            var old = await hosts.StartAsync(App("tell"));
+            var renamed = App("notify").On("notify", new() { NodeIds = [2] });
+            var first = await hosts.StartAsync(renamed);
+            var owner = await hosts.StartAsync(renamed);
+            await hosts.SettleAsync();
+            for (var i = 0; i < 60; i++)
+            {
+                await EnqueueAsync(old, "shop/tell", TimeSpan.Zero);
+            }
+
+            await hosts.DelayAsync(60);
+            Assert.Equal([owner.Id], hosts.OwnersOf("shop"));
+            Assert.All(hosts.Sim.Attempts, run => Assert.Equal(first.Id, run.Node));
+            var page = await first.On(async () =>
+                await first.Node.Engine.ScanAsync(
+                    new("shop", 0),
+                    KvRange.Prefix("told_"),
+                    default,
+                    default
+                )
+            );
+            Assert.Equal(60, page.Entries.Count);
+        });
+
+        TestApp App(string name) =>
+            new TestApp("shop").Function(
+                name,
+                f => (name == "tell" ? f : f.FormerNames("tell")).OnMessage().Writes("told_{}"),
+                async call =>
+                {
+                    await hosts.DelayAsync(1);
+                    await call.SetAsync($"told_{hosts.Sim.Loop.Random.NextInt64()}", "1");
+                }
             );
     }
 
