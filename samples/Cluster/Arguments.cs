@@ -34,6 +34,9 @@ internal sealed record Arguments
     /// <summary>Id of the node. Null if it is assigned when the node joins.</summary>
     public uint? Node { get; private set; }
 
+    /// <summary>Version of the node's <see cref="NewsApp"/>.</summary>
+    public int Code { get; private set; } = 1;
+
     /// <summary>Path of the cluster file. Null if the node joins a cluster without it.</summary>
     public string? File { get; private set; }
 
@@ -85,6 +88,9 @@ internal sealed record Arguments
             case "--node":
                 Node = (uint)Number(value);
                 return Node > 0;
+            case "--code":
+                Code = Number(value);
+                return Code is 1 or 2;
             case "--file":
                 File = value;
                 return value.Length > 0;

@@ -68,6 +68,10 @@ internal static class ClusterCheck
         [
             ("killed hosts lose and double nothing", () => OwnerStep.KillAsync(cluster)),
             ("a stopped host gives its data to the others", () => OwnerStep.StopAsync(cluster)),
+            (
+                "a rolling update to changed code fails no request",
+                () => UpdateStep.RunAsync(cluster)
+            ),
         ];
 
     private static async Task<string> AnyNodeAnswersAsync(LocalCluster cluster)

@@ -40,6 +40,7 @@ internal static class NodeProcess
             if (arguments.Postgres is { } connectionString)
             {
                 waverless.UsePostgres(connectionString);
+                NewsApp.Add(waverless, arguments.Code);
             }
         });
         if (arguments.Postgres is not null)

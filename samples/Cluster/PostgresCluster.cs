@@ -56,7 +56,8 @@ internal sealed class PostgresCluster : LocalCluster
         Task.WhenAll(Enumerable.Range(0, Arguments.Workers).Select(_ => AddAsync()));
 
     /// <summary>Starts another host.</summary>
-    public Task AddAsync() =>
+    /// <param name="code">Version of its <see cref="NewsApp"/>.</param>
+    public Task AddAsync(int code = 1) =>
         AddAsync(
             new ChildNode([
                 "--postgres",
@@ -65,6 +66,8 @@ internal sealed class PostgresCluster : LocalCluster
                 Path.Combine(Folder, "hosts"),
                 "--transport",
                 Arguments.Transport,
+                "--code",
+                $"{code}",
             ])
         );
 
