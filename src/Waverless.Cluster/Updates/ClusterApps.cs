@@ -34,7 +34,7 @@ internal sealed class ClusterApps(PartitionOwners owners)
     public bool Lacks(NodeId node, FunctionAddress function) =>
         _roster?.Lacks(node, function) == true && !IsUploaded(function.App);
 
-    /// <summary>Returns whether a partition is about to move to a node with one of this node's functions.</summary>
+    /// <summary>Returns whether a partition is about to move to a node with a given function.</summary>
     public bool IsMovingTo(FunctionAddress function, PartitionId partition) =>
         _isJoining
         || (

@@ -115,7 +115,7 @@ internal static class HotelApp
         await workflow.Call(last, origin);
     }
 
-    /// <summary>Adds a function that writes a key for each run. The key contains the sender's version.</summary>
+    /// <summary>Adds a function that writes a key with the sender's version for each run.</summary>
     private static void AddCounter(
         IWaverlessBuilder waverless,
         string function,
