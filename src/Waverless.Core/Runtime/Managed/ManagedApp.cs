@@ -212,6 +212,10 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             // The function stopped because its token was cancelled. The invocation has already ended.
         }
+        catch (ObjectDisposedException e) when (e.ObjectName == nameof(IInvocationHost))
+        {
+            // A workflow's turn ends in this way if its node has stopped or its partition has moved.
+        }
         catch (Exception e)
         {
             environment.Log.AbandonedFunctionThrew(e, call.Address, call.Id);
