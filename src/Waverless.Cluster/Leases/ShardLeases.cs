@@ -14,6 +14,12 @@ namespace Waverless.Cluster.Leases;
 /// </summary>
 internal sealed class ShardLeases
 {
+    /// <summary>
+    /// Number of consecutive failed renewals that is logged. A single one is normal, for example after a
+    /// proxy has closed a connection, and the lease outlasts it.
+    /// </summary>
+    private const int LoggedFailure = 2;
+
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum time that a starting node waits for the shards that it owns.</summary>
@@ -48,7 +54,7 @@ internal sealed class ShardLeases
     private string? _server;
     private long _generation;
     private TimeSpan? _renewed;
-    private bool _isReachable = true;
+    private long _failures;
     private volatile bool _isLeaving;
 
     public ShardLeases(LeaseParts parts)
@@ -174,11 +180,12 @@ internal sealed class ShardLeases
             try
             {
                 await StepAsync();
-                if (!_isReachable)
+                if (_failures >= LoggedFailure)
                 {
-                    _isReachable = true;
                     LeaseLog.Reachable(_parts.Logger);
                 }
+
+                _failures = 0;
             }
             catch (OperationCanceledException) when (_parts.Stopping.IsCancellationRequested)
             {
@@ -191,9 +198,8 @@ internal sealed class ShardLeases
             catch (Exception failure)
             {
                 // Without renewals the node would lose its shards, so the loop must never end.
-                if (_isReachable)
+                if (++_failures == LoggedFailure)
                 {
-                    _isReachable = false;
                     LeaseLog.Unreachable(_parts.Logger, failure.Message);
                 }
             }
