@@ -7,6 +7,7 @@ using Waverless.Storage.Postgres.Transfer;
 namespace Waverless.Storage.Postgres;
 
 /// <summary>Hosts with the same connection string form a cluster.</summary>
+[ExpectsLog(Faults.Peers)]
 public sealed class ClusterTests
 {
     private const int Apps = 12;

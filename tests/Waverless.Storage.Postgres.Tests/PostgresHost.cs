@@ -14,9 +14,6 @@ namespace Waverless.Storage.Postgres;
 /// <summary>A host whose data is in PostgreSQL.</summary>
 internal sealed class PostgresHost : IAsyncDisposable
 {
-    /// <summary>Event of the generic host.</summary>
-    public const int HostFailedToStart = 11;
-
     private readonly IHost _host;
 
     private PostgresHost(IHost host) => _host = host;
@@ -61,7 +58,6 @@ internal sealed class PostgresHost : IAsyncDisposable
     /// <summary>Starts a host that must refuse to start. Returns its error with all inner exceptions.</summary>
     public static async Task<string> RefusalAsync(Action<IWaverlessBuilder> configure)
     {
-        NodeLog.Expect(HostFailedToStart);
         return (
             await Assert.ThrowsAsync<ClusterSetupException>(() => StartAsync(configure))
         ).ToString();

@@ -134,8 +134,8 @@ internal sealed record ClusterTables
         ClusterSetupException Denied(string what, string fix, Exception? cause) =>
             new(
                 $"The role {user} may not {what} the schema {schema} of the database "
-                    + $"'{connections.Server.Database}'. Run '{fix}', or set 'Waverless:Postgres:Schema' to a "
-                    + "schema that the role owns.",
+                    + $"'{connections.Server.Database}'. Run '{fix}', or set "
+                    + "'Waverless:Postgres:Schema' to a schema that the role owns.",
                 cause
             );
         var grant = $"GRANT USAGE, CREATE ON SCHEMA {schema} TO {user}";

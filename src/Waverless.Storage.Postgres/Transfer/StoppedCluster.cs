@@ -80,7 +80,8 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
             throw new StorageException(
                 StorageError.Failed,
                 $"The schema '{connections.Schema}' of the database '{connections.Server.Database}' has "
-                    + "no cluster. Name the cluster's schema with 'Search Path=NAME' in the connection string."
+                    + "no cluster. Name the cluster's schema with 'Search Path=NAME' in the "
+                    + "connection string."
             );
         }
 

@@ -79,7 +79,8 @@ public sealed class ServerSettingsTests
             """
             CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql
                 AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NULL; END';
-            CREATE TRIGGER slow AFTER UPDATE ON wv_partition FOR EACH ROW WHEN (NEW.app = 'shop') EXECUTE FUNCTION slow();
+            CREATE TRIGGER slow AFTER UPDATE ON wv_partition FOR EACH ROW
+                WHEN (NEW.app = 'shop') EXECUTE FUNCTION slow();
             CREATE TRIGGER slow AFTER INSERT ON wv_log FOR EACH ROW
                 WHEN (octet_length(NEW.batch) > 1000) EXECUTE FUNCTION slow()
             """

@@ -85,7 +85,8 @@ public sealed class SchemaTests
         await SqlDatabase.RunAsync(
             database,
             $"""
-            CREATE SCHEMA postgres; CREATE SCHEMA AUTHORIZATION {writer}; CREATE SCHEMA AUTHORIZATION {stranger};
+            CREATE SCHEMA postgres; CREATE SCHEMA AUTHORIZATION {writer};
+            CREATE SCHEMA AUTHORIZATION {stranger};
             GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {writer}
             """
         );

@@ -59,7 +59,8 @@ public sealed class LogTests
         var claiming = log.ReadAsync(head, read, Ct);
         await SqlDatabase.WaitAsync(
             place.Database,
-            $"SELECT count(*) > 0 FROM pg_stat_activity WHERE {connection.ProcessID} = ANY (pg_blocking_pids(pid))"
+            $"SELECT count(*) > 0 FROM pg_stat_activity "
+                + $"WHERE {connection.ProcessID} = ANY (pg_blocking_pids(pid))"
         );
         await transaction.CommitAsync(Ct);
         Assert.Equal(1UL, (await claiming).Revision);

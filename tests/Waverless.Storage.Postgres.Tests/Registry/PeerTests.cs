@@ -13,7 +13,7 @@ using Waverless.Transport.Identity;
 namespace Waverless.Storage.Postgres.Registry;
 
 /// <summary>Which processes a node accepts as other nodes of its cluster.</summary>
-[ExpectsLog(LogId.ConnectionRefused, LogId.NodeUnreachable, LogId.ConnectionLost)]
+[ExpectsLog(Faults.Peers)]
 public sealed class PeerTests
 {
     private const string AddOldNode = """

@@ -13,14 +13,8 @@ public sealed class ServerCrashTests
     private const int OrdersPerClient = 60;
 
     [Fact]
-    [ExpectsLog(
-        LogId.FunctionThrew,
-        LogId.DatabaseUnreachable,
-        LogId.DatabaseServerChanged,
-        LogId.PartitionLost,
-        LogId.CommitUnresolved,
-        LogId.PartitionLoadFailed
-    )]
+    [ExpectsLog(Faults.Database | Faults.Store)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.CatalogUnreachable)]
     public async Task Rows_and_keys_never_part_when_the_database_crashes()
     {
         Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");

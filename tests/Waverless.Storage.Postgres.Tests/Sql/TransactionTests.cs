@@ -115,6 +115,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(Faults.Peers)]
     public async Task Calls_follow_their_partitions_to_another_node()
     {
         string[] apps = [.. Enumerable.Range(0, 8).Select(number => $"shop{number}")];
@@ -298,7 +299,6 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    [ExpectsLog(PostgresHost.HostFailedToStart)]
     public async Task A_host_without_postgres_names_the_missing_call()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -313,6 +313,7 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(Faults.Peers)]
     public async Task Calls_run_on_the_owner_of_their_partition()
     {
         await StartAsync(
