@@ -53,7 +53,14 @@ internal sealed class ContextJoiner<TContext>
         var context = ActivatorUtilities.CreateInstance<TContext>(scope);
         try
         {
-            Join(context, transaction);
+            var transactions = Join(context, transaction);
+            FunctionDatabase.CheckBeforeCommit(
+                scope,
+                () => transactions.HasOpenSavepoint
+                    ? $"The function has begun a transaction of '{Name}', and has neither committed "
+                        + "nor disposed it."
+                    : null
+            );
             return context;
         }
         catch
@@ -88,7 +95,7 @@ internal sealed class ContextJoiner<TContext>
         return (string)command.ExecuteScalar()!;
     }
 
-    private void Join(TContext context, NpgsqlTransaction transaction)
+    private ContextTransactions Join(TContext context, NpgsqlTransaction transaction)
     {
         if (!context.Database.IsNpgsql())
         {
@@ -106,6 +113,15 @@ internal sealed class ContextJoiner<TContext>
             throw Refusal("its constructor does not pass its options to the base class.");
         }
 
+        if (SkippedInterceptors.Find(context) is { } method)
+        {
+            throw Refusal(
+                $"'{method}' would not run, because the node opens the connection and commits. Let the "
+                    + "interceptor also implement IDbTransactionInterceptor.TransactionUsed, which runs "
+                    + "when the context joins."
+            );
+        }
+
         CheckTarget(context, transaction.Connection!);
         CheckEnums(context, transaction.Connection!);
         context.Database.SetDbConnection(transaction.Connection);
@@ -117,6 +133,8 @@ internal sealed class ContextJoiner<TContext>
                     + "OnConfiguring. Move the call of EnableRetryOnFailure to AddWaverlessDbContext."
             );
         }
+
+        return transactions;
     }
 
     /// <summary>Throws unless the context uses the same tables inside and outside functions.</summary>

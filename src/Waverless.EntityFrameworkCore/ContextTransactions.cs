@@ -23,6 +23,8 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         _savepoints.FindLast(static savepoint => !savepoint.HasEnded)
         ?? connection.CurrentTransaction;
 
+    public bool HasOpenSavepoint => _savepoints.Exists(static savepoint => !savepoint.HasEnded);
+
     public Transaction? CurrentAmbientTransaction => Enlistment.CurrentAmbientTransaction;
 
     public Transaction? EnlistedTransaction => Enlistment.EnlistedTransaction;

@@ -55,9 +55,13 @@ internal static class DatabaseFailure
                     + "continue after an error, create a savepoint before the statement and roll back "
                     + "to it."
             ),
-            // SQLSTATE codes for connection errors, exhausted resources, server shutdown and read-only
-            // standbys.
-            ['0', '8', ..] or ['5', '3', ..] or ['5', '7', ..] or "25006" => new TransactionFailure(
+            PostgresErrorCodes.ReadOnlySqlTransaction => new TransactionFailure(
+                InvocationStatus.Unavailable,
+                "The transaction is read-only, because the server has become a standby, or because the "
+                    + $"function has set READ ONLY and writes keys: {error.MessageText} ({error.SqlState})."
+            ),
+            // SQLSTATE codes for connection errors, exhausted resources and server shutdown.
+            ['0', '8', ..] or ['5', '3', ..] or ['5', '7', ..] => new TransactionFailure(
                 InvocationStatus.Unavailable,
                 $"The database is unavailable: {error.MessageText} ({error.SqlState})."
             ),

@@ -44,6 +44,9 @@ internal sealed class FunctionTransaction(
 
     public TransactionFailure? Failure { get; private set; }
 
+    /// <summary>Run when the function has ended. Each returns why it must not commit, or null.</summary>
+    public List<Func<string?>> Checks { get; } = [];
+
     public Task WhenIdle { get; private set; } = Task.CompletedTask;
 
     /// <summary>
@@ -63,6 +66,12 @@ internal sealed class FunctionTransaction(
                         + "returns, and rolls it back when the function throws."
                 )
             );
+            return false;
+        }
+
+        if (Checks.Select(check => check()).FirstOrDefault(found => found is not null) is { } reason)
+        {
+            Fail(new TransactionFailure(InvocationStatus.Failed, reason));
             return false;
         }
 

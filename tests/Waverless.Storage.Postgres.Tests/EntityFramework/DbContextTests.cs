@@ -342,6 +342,40 @@ public sealed class DbContextTests : IAsyncDisposable
         Assert.True(result.IsCompleted, result.Error);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_interceptor_that_would_not_run_is_refused_unless_it_handles_the_join(bool handlesJoin)
+    {
+        await StartAsync(services =>
+            services.AddWaverlessDbContext<ShopDb>(options =>
+                options.UseNpgsql(_database).AddInterceptors(handlesJoin ? new TenantAtJoin() : new TenantAtOpen())
+            )
+        );
+
+        var result = await RunAsync<ShopDb>(async db =>
+            Assert.Equal(["a"], await db.Database.SqlQueryRaw<string>("SHOW app.tenant").ToListAsync())
+        );
+
+        Assert.True(result.IsCompleted == handlesJoin, result.Error);
+        Assert.Contains(handlesJoin ? "" : "'TenantAtOpen.ConnectionOpened' would not run", result.Error ?? "");
+    }
+
+    [Fact]
+    public async Task A_transaction_that_is_neither_committed_nor_disposed_fails_the_function()
+    {
+        await StartAsync(AddShop);
+
+        var result = await RunAsync<ShopDb>(async db =>
+        {
+            await db.Database.BeginTransactionAsync();
+            await AddAsync(db, 1);
+        });
+
+        Assert.Contains("neither committed nor disposed", result.Error);
+        Assert.Equal("", await IdsAsync());
+    }
+
     /// <summary>Other tests have a type with the same name in their schemas.</summary>
     private string Schema => new NpgsqlConnectionStringBuilder(_database).SearchPath!;
 

@@ -1,0 +1,50 @@
+using System.Collections.Concurrent;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+
+namespace Waverless.EntityFrameworkCore;
+
+/// <summary>
+/// Finds interceptors that would not run in a function, whose context neither opens a connection nor
+/// begins or commits a transaction. Such an interceptor often selects the tenant. Thread-safe.
+/// </summary>
+internal static class SkippedInterceptors
+{
+    private static readonly ConcurrentDictionary<Type, string?> Known = new();
+
+    /// <summary>Returns the name of a method that would not run. Null if there is none.</summary>
+    public static string? Find(DbContext context) =>
+        context
+            .GetService<IDbContextOptions>()
+            .FindExtension<CoreOptionsExtension>()
+            ?.Interceptors?.Where(interceptor => interceptor is not TransactionGuard)
+            .Select(interceptor => Known.GetOrAdd(interceptor.GetType(), static (_, found) => Find(found), interceptor))
+            .FirstOrDefault(method => method is not null);
+
+    private static string? Find(IInterceptor interceptor)
+    {
+        List<Delegate> skipped = [];
+        if (interceptor is IDbConnectionInterceptor c)
+        {
+            skipped.AddRange([c.ConnectionOpening, c.ConnectionOpeningAsync, c.ConnectionOpened, c.ConnectionOpenedAsync]);
+        }
+
+        if (interceptor is IDbTransactionInterceptor t)
+        {
+            // This method runs when the context joins, so the interceptor can do its work there.
+            if (IsImplemented(t.TransactionUsed))
+            {
+                return null;
+            }
+
+            skipped.AddRange([t.TransactionStarting, t.TransactionStartingAsync, t.TransactionStarted, t.TransactionStartedAsync]);
+            skipped.AddRange([t.TransactionCommitting, t.TransactionCommittingAsync, t.TransactionCommitted, t.TransactionCommittedAsync]);
+        }
+
+        return skipped.Find(IsImplemented) is { } method ? $"{interceptor.GetType().Name}.{method.Method.Name}" : null;
+    }
+
+    private static bool IsImplemented(Delegate method) =>
+        method.Method.DeclaringType?.Assembly != typeof(IDbConnectionInterceptor).Assembly;
+}
