@@ -56,10 +56,11 @@ internal sealed class ContextJoiner<TContext>
             var transactions = Join(context, transaction);
             FunctionDatabase.CheckBeforeCommit(
                 scope,
-                () => transactions.HasOpenSavepoint
-                    ? $"The function has begun a transaction of '{Name}', and has neither committed "
-                        + "nor disposed it."
-                    : null
+                () =>
+                    transactions.HasOpenSavepoint
+                        ? $"The function has begun a transaction of '{Name}', and has neither committed "
+                            + "nor disposed it."
+                        : null
             );
             return context;
         }

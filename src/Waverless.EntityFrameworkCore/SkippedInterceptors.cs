@@ -19,7 +19,9 @@ internal static class SkippedInterceptors
             .GetService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()
             ?.Interceptors?.Where(interceptor => interceptor is not TransactionGuard)
-            .Select(interceptor => Known.GetOrAdd(interceptor.GetType(), static (_, found) => Find(found), interceptor))
+            .Select(interceptor =>
+                Known.GetOrAdd(interceptor.GetType(), static (_, found) => Find(found), interceptor)
+            )
             .FirstOrDefault(method => method is not null);
 
     private static string? Find(IInterceptor interceptor)
@@ -27,7 +29,12 @@ internal static class SkippedInterceptors
         List<Delegate> skipped = [];
         if (interceptor is IDbConnectionInterceptor c)
         {
-            skipped.AddRange([c.ConnectionOpening, c.ConnectionOpeningAsync, c.ConnectionOpened, c.ConnectionOpenedAsync]);
+            skipped.AddRange([
+                c.ConnectionOpening,
+                c.ConnectionOpeningAsync,
+                c.ConnectionOpened,
+                c.ConnectionOpenedAsync,
+            ]);
         }
 
         if (interceptor is IDbTransactionInterceptor t)
@@ -38,11 +45,23 @@ internal static class SkippedInterceptors
                 return null;
             }
 
-            skipped.AddRange([t.TransactionStarting, t.TransactionStartingAsync, t.TransactionStarted, t.TransactionStartedAsync]);
-            skipped.AddRange([t.TransactionCommitting, t.TransactionCommittingAsync, t.TransactionCommitted, t.TransactionCommittedAsync]);
+            skipped.AddRange([
+                t.TransactionStarting,
+                t.TransactionStartingAsync,
+                t.TransactionStarted,
+                t.TransactionStartedAsync,
+            ]);
+            skipped.AddRange([
+                t.TransactionCommitting,
+                t.TransactionCommittingAsync,
+                t.TransactionCommitted,
+                t.TransactionCommittedAsync,
+            ]);
         }
 
-        return skipped.Find(IsImplemented) is { } method ? $"{interceptor.GetType().Name}.{method.Method.Name}" : null;
+        return skipped.Find(IsImplemented) is { } method
+            ? $"{interceptor.GetType().Name}.{method.Method.Name}"
+            : null;
     }
 
     private static bool IsImplemented(Delegate method) =>

@@ -55,7 +55,9 @@ internal sealed class PostgresHost : IAsyncDisposable
         return new PostgresHost(host);
     }
 
-    /// <summary>Starts a host that must refuse to start. Returns its error with all inner exceptions.</summary>
+    /// <summary>
+    /// Starts a host that must refuse to start. Returns its error with all inner exceptions.
+    /// </summary>
     public static async Task<string> RefusalAsync(Action<IWaverlessBuilder> configure)
     {
         return (

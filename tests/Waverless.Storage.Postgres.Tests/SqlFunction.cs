@@ -5,7 +5,9 @@ using Waverless.Runtime;
 
 namespace Waverless.Storage.Postgres;
 
-/// <summary>The function <c>shop/sql</c>, which runs any SQL and stores the SQL in the key <c>last</c>.</summary>
+/// <summary>
+/// The function <c>shop/sql</c>, which runs any SQL and stores the SQL in the key <c>last</c>.
+/// </summary>
 internal static class SqlFunction
 {
     public static IWaverlessBuilder AddSqlFunction(this IWaverlessBuilder waverless) =>

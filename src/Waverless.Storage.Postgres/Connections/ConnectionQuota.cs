@@ -183,7 +183,9 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
         await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Closes all unused connections, because the network may be dropping their packets too.</summary>
+    /// <summary>
+    /// Closes all unused connections, because the network may be dropping their packets too.
+    /// </summary>
     private async Task ClearAsync()
     {
         await CloseIdleAsync().ConfigureAwait(false);

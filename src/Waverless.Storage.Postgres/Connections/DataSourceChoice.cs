@@ -53,7 +53,9 @@ internal static class DataSourceChoice
             : DataSources.Create(settings, options.DataSourceCallback);
     }
 
-    /// <summary>Returns the host's data source if it has the given settings. Otherwise returns null.</summary>
+    /// <summary>
+    /// Returns the host's data source if it has the given settings. Otherwise returns null.
+    /// </summary>
     private static NpgsqlDataSource? FindEquivalent(
         NpgsqlConnectionStringBuilder settings,
         IServiceProvider services,

@@ -80,7 +80,9 @@ internal sealed class DataSources : IAsyncDisposable
             _ => null,
         };
 
-    /// <summary>Opens a connection that does not join a <see cref="TransactionScope"/> of the caller.</summary>
+    /// <summary>
+    /// Opens a connection that does not join a <see cref="TransactionScope"/> of the caller.
+    /// </summary>
     /// <exception cref="NpgsqlException">The database cannot be reached.</exception>
     public static async ValueTask<NpgsqlConnection> OpenAsync(
         NpgsqlDataSource source,

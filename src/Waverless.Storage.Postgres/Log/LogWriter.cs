@@ -78,7 +78,9 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
             isStored ? LogOutcome.Written : await resolver.ResolveAsync(entry).ConfigureAwait(false)
         );
 
-    /// <summary>Returns the next waiting entries. If there are none, ends the writer and returns null.</summary>
+    /// <summary>
+    /// Returns the next waiting entries. If there are none, ends the writer and returns null.
+    /// </summary>
     private List<LogEntry>? Take()
     {
         List<LogEntry> entries;

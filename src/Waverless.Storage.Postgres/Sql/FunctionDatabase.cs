@@ -30,9 +30,13 @@ internal sealed class FunctionDatabase(PostgresCluster cluster)
             ? database._context is not null
             : null;
 
-    /// <summary>Adds a check to the transaction of a scope. See <see cref="FunctionTransaction.Checks"/>.</summary>
+    /// <summary>
+    /// Adds a check to the transaction of a scope. See <see cref="FunctionTransaction.Checks"/>.
+    /// </summary>
     public static void CheckBeforeCommit(IServiceProvider scope, Func<string?> check) =>
-        ((FunctionDatabase)scope.GetService(typeof(ITransactionScope))!)._transaction!.Checks.Add(check);
+        ((FunctionDatabase)scope.GetService(typeof(ITransactionScope))!)._transaction!.Checks.Add(
+            check
+        );
 
     public void Open(FunctionContext context) => _context = context;
 

@@ -69,7 +69,9 @@ internal sealed class FunctionTransaction(
             return false;
         }
 
-        if (Checks.Select(check => check()).FirstOrDefault(found => found is not null) is { } reason)
+        if (
+            Checks.Select(check => check()).FirstOrDefault(found => found is not null) is { } reason
+        )
         {
             Fail(new TransactionFailure(InvocationStatus.Failed, reason));
             return false;

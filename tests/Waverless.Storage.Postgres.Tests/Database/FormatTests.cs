@@ -100,7 +100,9 @@ public sealed class FormatTests
         );
     }
 
-    /// <summary>Gives tables format 1 and a new authority. Returns the authority's certificate and key.</summary>
+    /// <summary>
+    /// Gives tables format 1 and a new authority. Returns the authority's certificate and key.
+    /// </summary>
     internal static async Task<string> MakeFirstFormatAsync(string database)
     {
         using var authority = ClusterAuthority.Create("waverless");

@@ -345,20 +345,30 @@ public sealed class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_interceptor_that_would_not_run_is_refused_unless_it_handles_the_join(bool handlesJoin)
+    public async Task An_interceptor_that_would_not_run_is_refused_unless_it_handles_the_join(
+        bool handlesJoin
+    )
     {
         await StartAsync(services =>
             services.AddWaverlessDbContext<ShopDb>(options =>
-                options.UseNpgsql(_database).AddInterceptors(handlesJoin ? new TenantAtJoin() : new TenantAtOpen())
+                options
+                    .UseNpgsql(_database)
+                    .AddInterceptors(handlesJoin ? new TenantAtJoin() : new TenantAtOpen())
             )
         );
 
         var result = await RunAsync<ShopDb>(async db =>
-            Assert.Equal(["a"], await db.Database.SqlQueryRaw<string>("SHOW app.tenant").ToListAsync())
+            Assert.Equal(
+                ["a"],
+                await db.Database.SqlQueryRaw<string>("SHOW app.tenant").ToListAsync()
+            )
         );
 
         Assert.True(result.IsCompleted == handlesJoin, result.Error);
-        Assert.Contains(handlesJoin ? "" : "'TenantAtOpen.ConnectionOpened' would not run", result.Error ?? "");
+        Assert.Contains(
+            handlesJoin ? "" : "'TenantAtOpen.ConnectionOpened' would not run",
+            result.Error ?? ""
+        );
     }
 
     [Fact]

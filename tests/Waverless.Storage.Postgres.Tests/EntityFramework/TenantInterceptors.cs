@@ -17,10 +17,16 @@ internal sealed class TenantAtOpen : DbConnectionInterceptor
 /// <summary>Also selects the tenant when the context joins the transaction of a function.</summary>
 internal sealed class TenantAtJoin : DbConnectionInterceptor, IDbTransactionInterceptor
 {
-    public override void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) =>
-        new TenantAtOpen().ConnectionOpened(connection, eventData);
+    public override void ConnectionOpened(
+        DbConnection connection,
+        ConnectionEndEventData eventData
+    ) => new TenantAtOpen().ConnectionOpened(connection, eventData);
 
-    public DbTransaction TransactionUsed(DbConnection connection, TransactionEventData eventData, DbTransaction result)
+    public DbTransaction TransactionUsed(
+        DbConnection connection,
+        TransactionEventData eventData,
+        DbTransaction result
+    )
     {
         using var command = connection.CreateCommand();
         command.CommandText = "SET LOCAL app.tenant = 'a'";

@@ -45,7 +45,9 @@ public sealed class PeerTests
         );
     }
 
-    /// <summary>A snapshot looks like the original, so its hosts try to reach the nodes that it lists.</summary>
+    /// <summary>
+    /// A snapshot looks like the original, so its hosts try to reach the nodes that it lists.
+    /// </summary>
     [FullRunFact]
     [ExpectsLog(LogId.RemovingNode, LogId.CatalogUnreachable)]
     public async Task A_host_on_a_snapshot_neither_writes_to_production_nor_replaces_its_hosts()
