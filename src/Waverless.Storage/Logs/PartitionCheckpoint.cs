@@ -88,7 +88,7 @@ internal sealed class PartitionCheckpoint(
     /// <param name="openView">Opens a snapshot of the confirmed commits of the partition.</param>
     public void StartIfDue(ulong revision, Func<IKeyspaceView> openView)
     {
-        Backlog? due;
+        DueEntries? due;
         lock (_gate)
         {
             _revision = revision;
@@ -123,7 +123,7 @@ internal sealed class PartitionCheckpoint(
         }
     }
 
-    private Backlog? TakeIfDue()
+    private DueEntries? TakeIfDue()
     {
         if (
             _isClosed
@@ -134,12 +134,12 @@ internal sealed class PartitionCheckpoint(
             return null;
         }
 
-        var due = new Backlog(revision) { Changed = _changed };
+        var due = new DueEntries(revision) { Changed = _changed };
         (_changed, _bytes, _entries) = (new ChangedKeys(), 0, 0);
         return due;
     }
 
-    private async Task RunAsync(Backlog? due, Func<IKeyspaceView> openView)
+    private async Task RunAsync(DueEntries? due, Func<IKeyspaceView> openView)
     {
         while (due is not null)
         {
@@ -185,7 +185,7 @@ internal sealed class PartitionCheckpoint(
         await pause.Task;
     }
 
-    private async Task<bool> TryWriteAsync(Backlog due, Func<IKeyspaceView> openView)
+    private async Task<bool> TryWriteAsync(DueEntries due, Func<IKeyspaceView> openView)
     {
         try
         {
@@ -328,7 +328,7 @@ internal sealed class PartitionCheckpoint(
     }
 
     /// <summary>The log entries up to a revision, which a checkpoint must cover.</summary>
-    private sealed class Backlog(ulong revision)
+    private sealed class DueEntries(ulong revision)
     {
         public ulong Revision => revision;
 

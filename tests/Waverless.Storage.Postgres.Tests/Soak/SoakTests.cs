@@ -89,9 +89,8 @@ public sealed class SoakTests
                 await SoakLoad.RunAsync(hosts, ++round, hung.Token);
                 await SoakLoad.RetryAsync(() => AreLogsShortAsync(hosts, database), hung.Token);
                 var sizes = await MeasureAsync(hosts, database);
-                TestContext.Current.TestOutputHelper!.WriteLine(
-                    $"round {round}: {string.Join(", ", sizes.Select(size => $"{size.Key.Name} {size.Value}"))}"
-                );
+                var line = string.Join(", ", sizes.Select(size => $"{size.Key.Name} {size.Value}"));
+                TestContext.Current.TestOutputHelper!.WriteLine($"round {round}: {line}");
                 if (round > WarmUpRounds)
                 {
                     _rounds.Add(sizes);

@@ -175,7 +175,7 @@ internal sealed class DeadLetterKeeper : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    /// <summary>Adds a partition's dead letters to the index. Returns the reason of a failure, or null.</summary>
+    /// <summary>Indexes a partition's dead letters. Returns the reason of a failure, or null.</summary>
     private async Task<string?> TryLoadAsync(PartitionId partition)
     {
         try
