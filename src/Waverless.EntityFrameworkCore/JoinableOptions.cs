@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -20,6 +21,12 @@ internal static class JoinableOptions
         {
             // Tests can use a provider that is not relational, such as the in-memory provider.
             return;
+        }
+
+        if (relational?.ConnectionString is { } url && PostgresUrl.IsUrl(url))
+        {
+            // UsePostgres accepts the same text. Npgsql does not, and its error would quote the password.
+            options.UseNpgsql(ConnectionString.Parse(url).ConnectionString);
         }
 
         options.ReplaceService<IDbContextTransactionManager, ContextTransactions>();

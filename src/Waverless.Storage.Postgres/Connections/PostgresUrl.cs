@@ -88,7 +88,7 @@ internal static class PostgresUrl
 
             // The node always selects the server that accepts writes, and detects poolers itself.
             "target_session_attrs" when value is "any" or "read-write" or "primary" => [],
-            "pgbouncer" => [],
+            "pgbouncer" or "supa" => [],
             _ when name != "target_session_attrs"
                     && name.Replace("_", "", StringComparison.Ordinal) is var key
                     && new NpgsqlConnectionStringBuilder().ContainsKey(key) => [(key, value)],

@@ -55,6 +55,11 @@ internal static class DatabaseFailure
                     + "continue after an error, create a savepoint before the statement and roll back "
                     + "to it."
             ),
+            // The server has closed this connection while it was idle in the pool.
+            PostgresErrorCodes.IdleSessionTimeout => new TransactionFailure(
+                InvocationStatus.Conflict,
+                "The database has closed the function's connection after 'idle_session_timeout'."
+            ),
             PostgresErrorCodes.ReadOnlySqlTransaction => new TransactionFailure(
                 InvocationStatus.Unavailable,
                 "The transaction is read-only, because the server has become a standby, or because the "

@@ -81,7 +81,7 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
                 StorageError.Failed,
                 $"The schema '{connections.Schema}' of the database '{connections.Server.Database}' has "
                     + "no cluster. Name the cluster's schema with 'Search Path=NAME' in the "
-                    + "connection string."
+                    + "connection string, or with Search Path='\"Name\"' if it has capital letters."
             );
         }
 

@@ -372,6 +372,22 @@ public sealed class DbContextTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_context_accepts_the_URL_that_UsePostgres_accepts()
+    {
+        var server = SharedServer.Server;
+        var url =
+            $"postgres://postgres@/postgres?host={server.Folder}&port={server.Port}&schema={Schema}";
+        await StartAsync(services =>
+            services.AddWaverlessDbContext<ShopDb>(options => options.UseNpgsql(url))
+        );
+
+        var result = await RunAsync<ShopDb>(db => AddAsync(db, 1));
+
+        Assert.True(result.IsCompleted, result.Error);
+        Assert.Equal("1", await IdsAsync());
+    }
+
+    [Fact]
     public async Task A_transaction_that_is_neither_committed_nor_disposed_fails_the_function()
     {
         await StartAsync(AddShop);

@@ -72,6 +72,7 @@ public sealed class TransactionTests : IAsyncDisposable
     [Theory]
     [InlineData("40001")]
     [InlineData("40P01")]
+    [InlineData("57P05")]
     public async Task A_conflict_in_the_database_runs_the_function_again(string error)
     {
         await StartAsync(
