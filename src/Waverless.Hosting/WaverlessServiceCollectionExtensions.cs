@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
-using Waverless.Concurrency;
 using Waverless.History;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;

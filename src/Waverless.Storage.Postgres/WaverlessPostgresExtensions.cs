@@ -124,9 +124,14 @@ public static class WaverlessPostgresExtensions
 
     private static void Bind(IConfigurationSection? section, PostgresOptions options)
     {
-        section?.Bind(options);
+        if (section is null)
+        {
+            return;
+        }
+
+        section.Bind(options);
         options.UnknownKeys.AddRange(
-            from child in section?.GetChildren() ?? []
+            from child in section.GetChildren()
             where !Keys.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
             let meant = Suggestion.For(child.Key, Keys)
             select (

@@ -134,8 +134,15 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
         {
             try
             {
-                await (session?.Connection.DisposeAsync() ?? default).ConfigureAwait(false);
-                await (_isDisposed ? CloseIdleAsync() : default).ConfigureAwait(false);
+                if (session is not null)
+                {
+                    await session.Connection.DisposeAsync().ConfigureAwait(false);
+                }
+
+                if (_isDisposed)
+                {
+                    await CloseIdleAsync().ConfigureAwait(false);
+                }
             }
             finally
             {

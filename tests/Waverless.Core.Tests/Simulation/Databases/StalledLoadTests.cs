@@ -34,7 +34,7 @@ public sealed class StalledLoadTests
             var reads = new List<(ILogReader Reader, CancellationToken Token)>();
             Database.BeforeRead = (partition, reader, ct) =>
             {
-                if (!Apps[..stalled].Contains(partition.App))
+                if (!Apps.AsSpan(..stalled).Contains(partition.App))
                 {
                     return Task.CompletedTask;
                 }
