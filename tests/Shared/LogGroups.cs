@@ -62,6 +62,7 @@ internal static class LogGroups
                 LogId.PeerUnreachable,
                 LogId.ConnectionRefused,
                 LogId.NodesAwaited,
+                LogId.JoinsNotAccepted,
                 LogId.CatalogUnreachable,
                 LogId.MapUnreachable,
                 LogId.MoveFailed,

@@ -100,9 +100,10 @@ public sealed class ChildProcess : IAsyncDisposable
     public bool HasExited => _process.HasExited;
 
     /// <summary>Waits for the end of the process, and returns its exit code.</summary>
-    public async Task<int> WaitForExitAsync()
+    /// <param name="timeout">Time after which the process counts as hung. Null for 3 minutes.</param>
+    public async Task<int> WaitForExitAsync(TimeSpan? timeout = null)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(timeout ?? Patience);
         try
         {
             await _process.WaitForExitAsync(patience.Token);

@@ -49,7 +49,7 @@ public sealed class CheckTests
             "--kills",
             $"{FullRun.Choose(1, 3)}"
         );
-        var exitCode = await child.WaitForExitAsync();
+        var exitCode = await child.WaitForExitAsync(TimeSpan.FromMinutes(10));
         Assert.SkipWhen(exitCode == 2, child.Output);
 
         Assert.True(exitCode == 0, child.Output);

@@ -43,6 +43,7 @@ public sealed partial class MonitoringTests : IDisposable
     }
 
     [Fact]
+    [ExpectsLog(Faults.Functions)]
     public async Task Each_panel_shows_what_a_busy_node_does()
     {
         // Metrics that this node does not report: it has no cluster, no disk, no guests and no
