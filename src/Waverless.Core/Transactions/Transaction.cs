@@ -77,8 +77,17 @@ internal sealed class Transaction(
     /// </summary>
     public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
-        var snapshot = await SnapshotAsync(ct);
-        var page = await snapshot.ScanAsync(range, KeyArea.Data, ct);
+        KvPage page;
+        try
+        {
+            var snapshot = await SnapshotAsync(ct);
+            page = await snapshot.ScanAsync(range, KeyArea.Data, ct);
+        }
+        catch (StorageException failure) when (IsSnapshotLost(failure))
+        {
+            throw MarkConflicted();
+        }
+
         if (!IsSerializable)
         {
             return page;
@@ -242,8 +251,15 @@ internal sealed class Transaction(
     {
         if (_snapshot is not null || _first is not null)
         {
-            var snapshot = await SnapshotAsync(ct);
-            return await snapshot.GetAsync(key, KeyArea.Data, into, ct);
+            try
+            {
+                var snapshot = await SnapshotAsync(ct);
+                return await snapshot.GetAsync(key, KeyArea.Data, into, ct);
+            }
+            catch (StorageException failure) when (IsSnapshotLost(failure))
+            {
+                throw MarkConflicted();
+            }
         }
 
         var copy = new KvKey(key.Span.ToArray());
@@ -253,6 +269,13 @@ internal sealed class Transaction(
         _first = (copy, ReadMark.OfRead(read.Found, read.Number));
         return read;
     }
+
+    /// <summary>
+    /// Returns whether the open snapshot has become unreadable, usually because its partition has moved.
+    /// The next run reads from the new owner, or fails if there is none.
+    /// </summary>
+    private bool IsSnapshotLost(StorageException failure) =>
+        _snapshot is not null && failure.Error == StorageError.Unavailable;
 
     private async ValueTask<IReadSnapshot> SnapshotAsync(CancellationToken ct)
     {

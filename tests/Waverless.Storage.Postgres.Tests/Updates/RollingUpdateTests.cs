@@ -10,6 +10,7 @@ using static Waverless.Storage.Postgres.Updates.HostExtensions;
 namespace Waverless.Storage.Postgres.Updates;
 
 /// <summary>Hosts are replaced one at a time by hosts with other code.</summary>
+[ExpectsLog(Faults.Peers)]
 public sealed class RollingUpdateTests : IAsyncDisposable
 {
     private static readonly string[] Counted = ["told", "audited", "stayed", "cleaned"];
@@ -27,9 +28,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         }
     }
 
-    // On a busy machine, the hosts in this process answer some membership probes late.
     [FullRunFact]
-    [ExpectsLog(LogId.SuspicionRefuted)]
     public async Task An_update_and_a_rollback_under_load_fail_no_call_and_leave_no_dead_letter()
     {
         await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");
@@ -98,6 +97,35 @@ public sealed class RollingUpdateTests : IAsyncDisposable
                 await Task.Delay(150, Ct);
             }
         }
+    }
+
+    [Fact]
+    public async Task A_function_whose_partition_moves_between_its_reads_runs_again()
+    {
+        var (reading, moved) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var owner = await StartAsync(waverless => waverless.AddFunction("hotel/other", () => { }));
+        await owner.Store("hotel").SetTextAsync("c", "3", Ct);
+        var reader = await StartAsync(waverless =>
+            waverless
+                .UsePostgres(options => options.Roles = Cluster.NodeRoles.Meta)
+                .AddFunction(
+                    "hotel/read",
+                    async (FunctionContext context) =>
+                    {
+                        await context.GetTextAsync("a");
+                        await context.GetTextAsync("b");
+                        reading.TrySetResult();
+                        await moved.Task;
+                        return await context.GetTextAsync("c");
+                    },
+                    f => f.Get().Reads("a").Reads("b").Reads("c")
+                )
+        );
+        var read = reader.CompleteAsync("hotel/read");
+        await reading.Task.WaitAsync(Ct);
+        await StopAsync(owner);
+        moved.SetResult();
+        Assert.Equal("3", await read);
     }
 
     [Fact]
