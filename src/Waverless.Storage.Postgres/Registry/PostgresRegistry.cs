@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
+using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
@@ -18,6 +20,15 @@ internal sealed class PostgresRegistry(PostgresConnections connections, Registra
 
     private readonly ChangeListener _changes = new(connections);
 
+    // A renewal that ran after the node had left would register the node again.
+    [SuppressMessage(
+        "Usage",
+        "CA2213:Disposable fields should be disposed",
+        Justification = "It has no wait handle, and a renewal may still release it."
+    )]
+    private readonly SemaphoreSlim _turn = new(1);
+    private bool _hasLeft;
+
     // The result of the last renewal. A renewal that has timed out does not change it.
     private Known _known = new(new RegistryView(0, "", [], []), [], null);
 
@@ -27,15 +38,25 @@ internal sealed class PostgresRegistry(PostgresConnections connections, Registra
         CancellationToken ct
     )
     {
-        var known = _known;
-        _known = await connections.Leases.RunAsync(
-            async (session, ct) =>
-                await RenewAsync(session, isReady, details, known, ct)
-                ?? await RegisterAgainAsync(session, isReady, details, known, ct),
-            ResponseTimeout,
-            ct
-        );
-        return _known.View;
+        await _turn.WaitAsync(ct);
+        try
+        {
+            var known = _hasLeft
+                ? throw new StorageException(StorageError.Closed, "The node has left the cluster.")
+                : _known;
+            _known = await connections.Leases.RunAsync(
+                async (session, ct) =>
+                    await RenewAsync(session, isReady, details, known, ct)
+                    ?? await RegisterAgainAsync(session, isReady, details, known, ct),
+                ResponseTimeout,
+                ct
+            );
+            return _known.View;
+        }
+        finally
+        {
+            _turn.Release();
+        }
     }
 
     /// <summary>Returns the nodes that are registered now.</summary>
@@ -70,8 +91,13 @@ internal sealed class PostgresRegistry(PostgresConnections connections, Registra
 
     public Task WaitForChangeAsync(CancellationToken ct) => _changes.WaitAsync(ct);
 
-    public Task LeaveAsync(CancellationToken ct) =>
-        connections.ExecuteAsync(ct, own.IfOwn(RegistryStatements.Leave));
+    public async Task LeaveAsync(CancellationToken ct)
+    {
+        await _turn.WaitAsync(ct);
+        _hasLeft = true;
+        _turn.Release();
+        await connections.ExecuteAsync(ct, own.IfOwn(RegistryStatements.Leave));
+    }
 
     public ValueTask DisposeAsync() => _changes.DisposeAsync();
 

@@ -164,6 +164,18 @@ public sealed class PeerTests
         Assert.Equal(new NodeId(2), host.Node.Id);
     }
 
+    [Fact]
+    public async Task A_renewal_after_a_node_has_left_does_not_register_it_again()
+    {
+        var database = SharedServer.NewSchema();
+        await using var host = await PostgresHost.StartAsync(database);
+        var registry = host.Services.GetRequiredService<ISharedDatabase>().Join().Database.Registry;
+        NodeLog.Expect(LogId.DatabaseUnreachable);
+        await registry.LeaveAsync(Ct);
+        await Assert.ThrowsAsync<StorageException>(() => registry.RenewAsync(true, default, Ct));
+        Assert.Equal(false, await SqlDatabase.RunAsync(database, "SELECT present FROM wv_node"));
+    }
+
     /// <summary>Waits until a host fails its liveness check, and returns the reason.</summary>
     internal static async Task<string?> WaitUntilNotLiveAsync(PostgresHost host)
     {
