@@ -128,9 +128,16 @@ public sealed class LogTests
             );
         }
 
-        var outcomes = await Task.WhenAll(
-            heads.Select((head, i) => AppendAsync(log, head with { Epoch = i % 2 }, 0, 1)).ToList()
-        );
+        // The lock keeps all connections busy, so that the other entries wait and are sent together.
+        await using var connection = new NpgsqlConnection($"{place.Database};Pooling=false");
+        await connection.OpenAsync(Ct);
+        await using var transaction = await connection.BeginTransactionAsync(Ct);
+        await SqlDatabase.RunAsync(transaction, "LOCK TABLE wv_log");
+        var appends = heads
+            .Select((head, i) => AppendAsync(log, head with { Epoch = i % 2 }, 0, 1))
+            .ToList();
+        await transaction.CommitAsync(Ct);
+        var outcomes = await Task.WhenAll(appends);
         Assert.Equal(
             heads.Select((_, i) => i % 2 == 0 ? LogOutcome.Written : LogOutcome.NotOwner),
             outcomes
