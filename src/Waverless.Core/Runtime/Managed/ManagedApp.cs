@@ -212,9 +212,13 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             // The function stopped because its token was cancelled. The invocation has already ended.
         }
-        catch (ObjectDisposedException e) when (e.ObjectName == nameof(IInvocationHost))
+        catch (Exception e)
+            when (e
+                    is InvocationRefusedException
+                        or ObjectDisposedException { ObjectName: nameof(IInvocationHost) }
+            )
         {
-            // A workflow's turn ends in this way if its node has stopped or its partition has moved.
+            // The node has refused an operation, because it stops or the partition has moved.
         }
         catch (Exception e)
         {

@@ -136,6 +136,7 @@ internal sealed partial class WorkflowTurn
     /// <param name="loaded">The workflow, if it can stay in memory. Otherwise null.</param>
     private async ValueTask<InvocationResult> CommitAsync(LoadedWorkflow? loaded)
     {
+        using var use = context.UseHost();
         var lifetime = Lifetime;
         _records.WriteTo(_batch.Commit, lifetime < OneMillisecond ? OneMillisecond : lifetime);
         CacheIfReusable(loaded);
@@ -161,9 +162,15 @@ internal sealed partial class WorkflowTurn
         }
 
         _records.WriteTo(_batch.Commit);
-        await _host.CheckpointAsync(_batch, transaction);
-        _batch.Clear();
+        await CommitBatchAsync(transaction);
         _effectBytes = 0;
         Failpoints.Hit(Failpoint.StepRecorded);
+    }
+
+    private async ValueTask CommitBatchAsync(ISharedTransaction? transaction)
+    {
+        using var use = context.UseHost();
+        await _host.CheckpointAsync(_batch, transaction);
+        _batch.Clear();
     }
 }

@@ -99,8 +99,7 @@ internal sealed partial class WorkflowTurn
             {
                 // The batch has reached the message limit for one commit, so commit it now. Do not
                 // save the history, because it does not contain this turn's inputs yet.
-                await _host.CheckpointAsync(_batch, transaction: null);
-                _batch.Clear();
+                await CommitBatchAsync(transaction: null);
             }
         }
     }
@@ -204,6 +203,7 @@ internal sealed partial class WorkflowTurn
     {
         try
         {
+            using var use = context.UseHost();
             _host.DemandAccess(batch);
         }
         catch (InvocationRefusedException refused)
