@@ -25,8 +25,9 @@ public sealed class StandbyTests : IDisposable
         }
     }
 
+    // A child of a killed shell can still write an error.
     [Fact]
-    [ExpectsLog(LogId.ProcessEnded, LogId.StandbyFailed)]
+    [ExpectsLog(LogId.ProcessEnded, LogId.StandbyFailed, LogId.ProcessOutput)]
     public async Task One_that_dies_while_it_stands_by_is_replaced()
     {
         await using var node = await StartAsync("tested");

@@ -117,6 +117,7 @@ internal sealed class StandbySource(
             await Task.WhenAny(_isNeeded.Task, Task.Delay(pause, closing));
             try
             {
+                closing.ThrowIfCancellationRequested();
                 return await inner.StartAsync(closing);
             }
             catch (StartFailedException e)
