@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 
@@ -5,7 +6,7 @@ namespace Waverless.Simulation;
 
 /// <summary>
 /// Runs a simulation with many seeds. By default, only a few seeds run, so that the tests are fast.
-/// A <see cref="FullRun"/> runs all seeds. WAVERLESS_SIM_FIRST and WAVERLESS_SIM_SEEDS select other
+/// A <see cref="FullRun"/> runs more. WAVERLESS_SIM_FIRST and WAVERLESS_SIM_SEEDS select other
 /// seeds, or repeat a single one.
 /// </summary>
 internal static class SimSeeds
@@ -25,9 +26,12 @@ internal static class SimSeeds
     {
         var first = Setting(First) ?? 1;
         var count = Setting(Count) ?? FullRun.Choose(quick, full);
-        Parallel.For(
-            first,
-            first + count,
+        // Seeds take very different times, so each worker takes one seed at a time.
+        Parallel.ForEach(
+            Partitioner.Create(
+                Enumerable.Range(first, count),
+                EnumerablePartitionerOptions.NoBuffering
+            ),
             new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
             seed =>
             {

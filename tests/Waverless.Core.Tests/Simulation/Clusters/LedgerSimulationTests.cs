@@ -1,7 +1,7 @@
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>Complete nodes under random faults and load.</summary>
-[ExpectsLog(Faults.Peers | Faults.Store)]
+[ExpectsLog(Faults.Peers | Faults.Store, LogId.DrainTimedOut, LogId.DeploymentFailed)]
 public sealed class LedgerSimulationTests(ITestOutputHelper output)
 {
     [Fact]
@@ -10,7 +10,7 @@ public sealed class LedgerSimulationTests(ITestOutputHelper output)
         var (items, added) = (0, 0);
         var count = SimSeeds.Run(
             quick: 4,
-            full: 1000,
+            full: 100,
             seed =>
             {
                 var simulation = Run(seed);

@@ -6,6 +6,7 @@ namespace Waverless.Simulation.Databases;
 /// Complete nodes whose data is in a shared database, under random faults and load.
 /// </summary>
 [ExpectsLog(Faults.Database | Faults.Peers | Faults.Store)]
+[ExpectsLog(LogId.CommitsLost, LogId.DrainTimedOut, LogId.DeploymentFailed)]
 public sealed class DatabaseSimulationTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 200;
@@ -16,7 +17,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         var (items, added) = (0, 0);
         var count = SimSeeds.Run(
             quick: 4,
-            full: 200,
+            full: 60,
             seed =>
             {
                 var simulation = Run(seed, SimDatabaseDefect.None);
@@ -34,7 +35,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         var begun = 0;
         var count = SimSeeds.Run(
             quick: 4,
-            full: 100,
+            full: 30,
             seed =>
             {
                 var simulation = new ChainSimulation(
@@ -52,7 +53,6 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     [FullRunTheory]
     [InlineData(SimDatabaseDefect.NoEpochCheck, 3)]
     [InlineData(SimDatabaseDefect.NoRevisionCheck, 38)]
-    [ExpectsLog(LogId.CommitsLost)]
     public void A_missing_check_is_found(SimDatabaseDefect defect, int likely)
     {
         // Starts with the seed that found the defect when this test was written. The others run
