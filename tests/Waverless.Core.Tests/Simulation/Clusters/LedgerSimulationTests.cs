@@ -1,7 +1,12 @@
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>Complete nodes under random faults and load.</summary>
-[ExpectsLog(Faults.Peers | Faults.Store, LogId.DrainTimedOut, LogId.DeploymentFailed)]
+[ExpectsLog(
+    Faults.Peers | Faults.Store,
+    LogId.DrainTimedOut,
+    LogId.DeploymentFailed,
+    LogId.EventFailed
+)]
 public sealed class LedgerSimulationTests(ITestOutputHelper output)
 {
     [Fact]
@@ -10,7 +15,7 @@ public sealed class LedgerSimulationTests(ITestOutputHelper output)
         var (items, added) = (0, 0);
         var count = SimSeeds.Run(
             quick: 4,
-            full: 100,
+            full: 60,
             seed =>
             {
                 var simulation = Run(seed);

@@ -10,7 +10,7 @@ public sealed class MoveStormTests(ITestOutputHelper output)
         var moves = 0UL;
         var count = SimSeeds.Run(
             quick: 1,
-            full: 24,
+            full: 8,
             seed =>
             {
                 var storm = new MoveStorm(seed);

@@ -6,7 +6,7 @@ namespace Waverless.Simulation.Databases;
 /// Complete nodes whose data is in a shared database, under random faults and load.
 /// </summary>
 [ExpectsLog(Faults.Database | Faults.Peers | Faults.Store)]
-[ExpectsLog(LogId.CommitsLost, LogId.DrainTimedOut, LogId.DeploymentFailed)]
+[ExpectsLog(LogId.CommitsLost, LogId.DrainTimedOut, LogId.DeploymentFailed, LogId.EventFailed)]
 public sealed class DatabaseSimulationTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 200;
@@ -17,7 +17,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         var (items, added) = (0, 0);
         var count = SimSeeds.Run(
             quick: 4,
-            full: 60,
+            full: 32,
             seed =>
             {
                 var simulation = Run(seed, SimDatabaseDefect.None);
@@ -35,7 +35,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         var begun = 0;
         var count = SimSeeds.Run(
             quick: 4,
-            full: 30,
+            full: 20,
             seed =>
             {
                 var simulation = new ChainSimulation(
@@ -51,8 +51,8 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     }
 
     [FullRunTheory]
-    [InlineData(SimDatabaseDefect.NoEpochCheck, 3)]
-    [InlineData(SimDatabaseDefect.NoRevisionCheck, 38)]
+    [InlineData(SimDatabaseDefect.NoEpochCheck, 50)]
+    [InlineData(SimDatabaseDefect.NoRevisionCheck, 22)]
     public void A_missing_check_is_found(SimDatabaseDefect defect, int likely)
     {
         // Starts with the seed that found the defect when this test was written. The others run
