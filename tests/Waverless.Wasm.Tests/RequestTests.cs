@@ -103,7 +103,10 @@ public sealed class RequestTests
         {
             HttpMethod = "GET",
             HttpPath = "/app/read",
-            HttpHead = new HttpHead("", [new("X-Tenant", "acme"), new("X-Empty", "")]),
+            HttpHead = new HttpHead(
+                "",
+                [new("X_Tenant", "forged"), new("X-Tenant", "acme"), new("X-Empty", ""), new("X_Other", "forged")]
+            ),
         };
         var call = app.Call("read", Payload.FromText(name), request: request);
 

@@ -73,7 +73,7 @@ internal sealed class FileFunctions
     {
         var note = await context.GetAsync(Note.KeyOf(id));
         return note?.CanBeReadBy(user.Identity?.Name) is true
-            ? FunctionResponse.Blob(KeyOf(id, name)).WithHeader("X-Content-Type-Options", "nosniff")
+            ? FunctionResponse.Blob(KeyOf(id, name))
             : NoteFunctions.Missing();
     }
 

@@ -14,10 +14,6 @@ internal static class ExchangeHeaders
     /// </summary>
     public const string Call = "Waverless-Call";
 
-    // CGI and WSGI servers treat this header as Waverless-Call. It is removed from requests, so that
-    // a caller cannot use it to forge the invocation id.
-    private const string CallLookalike = "Waverless_Call";
-
     private const string ForwardedFor = "X-Forwarded-For";
     private const string ForwardedProto = "X-Forwarded-Proto";
     private const string TraceParent = "traceparent";
@@ -29,7 +25,6 @@ internal static class ExchangeHeaders
     /// </summary>
     public static void Set(HttpRequestHeaders headers, HttpContext context, string call)
     {
-        headers.Remove(CallLookalike);
         Replace(headers, Call, call);
         Replace(headers, ForwardedFor, context.Connection.RemoteIpAddress?.ToString());
         Replace(headers, ForwardedProto, context.Request.Scheme);
@@ -37,6 +32,34 @@ internal static class ExchangeHeaders
         {
             Replace(headers, TraceParent, activity.Id);
             Replace(headers, TraceState, activity.TraceStateString);
+        }
+
+        RemoveLookalikes(headers, context.Request.Headers);
+    }
+
+    /// <summary>
+    /// Removes each header whose name differs from another header only in underscores. CGI and WSGI
+    /// servers treat <c>X_User</c> as <c>X-User</c>, so a caller could otherwise override a header of
+    /// the node or of a gateway.
+    /// </summary>
+    private static void RemoveLookalikes(HttpRequestHeaders headers, IHeaderDictionary sent)
+    {
+        foreach (var (name, _) in sent)
+        {
+            if (!name.Contains('_', StringComparison.Ordinal))
+            {
+                continue;
+            }
+
+            var original = name.Replace('_', '-');
+            var isTaken =
+                sent.ContainsKey(original)
+                || headers.NonValidated.Contains(original)
+                || original.Equals(ForwardedFor, StringComparison.OrdinalIgnoreCase);
+            if (isTaken && headers.NonValidated.Contains(name))
+            {
+                headers.Remove(name);
+            }
         }
     }
 

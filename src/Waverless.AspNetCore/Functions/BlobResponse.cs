@@ -30,12 +30,20 @@ internal static class BlobResponse
             return;
         }
 
+        var type = MediaType.Of(contentType ?? reader.ContentType ?? Binary, []);
+        if (contentType is null && !MediaType.IsPassive(type))
+        {
+            // The stored type often comes from the user who uploaded the blob. In a sandbox, a page
+            // runs no scripts and does not have the host's origin.
+            context.Response.Headers.Append(HeaderNames.ContentSecurityPolicy, "sandbox");
+        }
+
         FunctionResponder.AddHeaders(context);
         await using var content = reader.AsStream();
         await TypedResults
             .Stream(
                 content,
-                contentType ?? reader.ContentType ?? Binary,
+                type,
                 blob.FileName ?? reader.FileName,
                 entityTag: new EntityTagHeaderValue($"\"{reader.Number:x}\""),
                 enableRangeProcessing: true

@@ -19,7 +19,12 @@ internal static class FunctionResponder
     /// Adds the node's headers to the response of a function. Called for every invocation, after
     /// the function's own headers are set and before the response starts.
     /// </summary>
-    public static void AddHeaders(HttpContext context) => TraceHeaders.AddToResponse(context);
+    public static void AddHeaders(HttpContext context)
+    {
+        // Otherwise, a browser can treat text that a user has written as a page or a script.
+        context.Response.Headers.XContentTypeOptions = "nosniff";
+        TraceHeaders.AddToResponse(context);
+    }
 
     /// <summary>Writes the result of an invocation.</summary>
     public static Task WriteAsync(HttpContext context, in InvocationResult result)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Unicode;
+using Microsoft.Net.Http.Headers;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -13,9 +14,18 @@ internal static class MediaType
     public const string Events = "text/event-stream";
 
     private const string Text = "text/plain; charset=utf-8";
-    private const string Html = "text/html; charset=utf-8";
     private const string Binary = "application/octet-stream";
     private const int DepthMax = 64;
+
+    private static readonly string[] _passive =
+    [
+        "audio",
+        "image",
+        "video",
+        "application/pdf",
+        "text/plain",
+        Json,
+    ];
 
     // Control characters that text does not contain: all except tab, LF, FF, CR and escape.
     private static readonly SearchValues<byte> _binaryOnly = SearchValues.Create([
@@ -24,9 +34,13 @@ internal static class MediaType
 
     /// <summary>
     /// Returns the media type that the function set, if it is valid in a header. If the function
-    /// did not set one, returns the type that fits the content: an HTML page, a PNG, JPEG or GIF
-    /// image, a PDF document, a JSON object or array, UTF-8 text, or bytes.
+    /// did not set one, returns the type that fits the content: a PNG, JPEG or GIF image, a PDF
+    /// document, a JSON object or array, UTF-8 text, or bytes.
     /// </summary>
+    /// <remarks>
+    /// A detected type is never one that can run scripts, such as HTML or SVG, because a function
+    /// may return text that a user has written.
+    /// </remarks>
     public static string Of(string? named, ReadOnlySpan<byte> body)
     {
         if (named is not null)
@@ -35,7 +49,6 @@ internal static class MediaType
         }
 
         return IsJson(body) ? Json
-            : IsHtmlPage(body) ? Html
             : body.StartsWith(PngStart) ? "image/png"
             : body.StartsWith(JpegStart) ? "image/jpeg"
             : body.StartsWith("GIF87a"u8) || body.StartsWith("GIF89a"u8) ? "image/gif"
@@ -83,20 +96,14 @@ internal static class MediaType
     }
 
     /// <summary>
-    /// Returns whether the body begins with an HTML doctype or an <c>html</c> tag.
+    /// Returns whether browsers show content of a media type without running scripts in it. False for
+    /// unknown types.
     /// </summary>
-    /// <remarks>
-    /// Other tags do not count, because a function may echo untrusted text. A browser would run the
-    /// scripts in that text if the response were labelled as HTML.
-    /// </remarks>
-    private static bool IsHtmlPage(ReadOnlySpan<byte> body)
-    {
-        var start = body.TrimStart(" \t\r\n"u8);
-        return Begins(start, "<!doctype html"u8) || Begins(start, "<html"u8);
-    }
-
-    private static bool Begins(ReadOnlySpan<byte> text, ReadOnlySpan<byte> with) =>
-        text.Length > with.Length
-        && System.Text.Ascii.EqualsIgnoreCase(text[..with.Length], with)
-        && text[with.Length] is (byte)'>' or (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n';
+    public static bool IsPassive(string named) =>
+        MediaTypeHeaderValue.TryParse(named, out var type)
+        && !type.Suffix.HasValue
+        && (
+            _passive.Contains(type.Type.Value, StringComparer.OrdinalIgnoreCase)
+            || _passive.Contains(type.MediaType.Value, StringComparer.OrdinalIgnoreCase)
+        );
 }

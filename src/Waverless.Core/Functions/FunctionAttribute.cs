@@ -43,6 +43,10 @@ public sealed class FunctionAttribute(string? name = null) : Attribute
     /// <value>0 to 1 GiB. Default: 16 MiB.</value>
     public long Body { get; set; }
 
+    /// <summary>Media type of the text, bytes or JSON that the function returns.</summary>
+    /// <value>Default: null, which derives the media type from the return type.</value>
+    public string? ContentType { get; set; }
+
     /// <summary>Determines what happens to an event after its last failed attempt.</summary>
     /// <value>Default: the event becomes a dead letter.</value>
     public PoisonPolicy OnPoison { get; set; }

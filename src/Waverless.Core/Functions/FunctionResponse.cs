@@ -113,7 +113,8 @@ public sealed class FunctionResponse
     /// <param name="key">Key that the function may read.</param>
     /// <param name="contentType">
     /// Media type. Null for the type that is stored with the blob, or
-    /// <c>application/octet-stream</c>.
+    /// <c>application/octet-stream</c>. With null, browsers run no scripts in the content. Do not pass
+    /// a type that a user has chosen.
     /// </param>
     /// <param name="fileName">
     /// Name under which browsers save the content. Null for the name that is stored with the blob.

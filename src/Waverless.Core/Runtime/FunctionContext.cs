@@ -52,6 +52,7 @@ public sealed partial class FunctionContext
         _environment = environment;
         _call = call;
         _host = host;
+        ContentType = call.Function.ContentType;
         _caller = caller;
         Payload = RequestInput.PayloadOf(call);
     }
@@ -113,7 +114,8 @@ public sealed partial class FunctionContext
 
     /// <summary>Media type of the response.</summary>
     /// <value>
-    /// Default: null, which derives the media type from the value that the function returns.
+    /// Default: the type that the function declares, or null, which derives the media type from the
+    /// value that the function returns.
     /// </value>
     public string? ContentType { get; set; }
 

@@ -91,6 +91,7 @@ internal static class SettingsReader
         name switch
         {
             "FormerNames" when !value.IsNull => $".FormerNames({Literals(value.Values)})",
+            "ContentType" when value.Value is string type => $".ContentType({Names.Literal(type)})",
             "TimeoutMs" => $".Timeout({Milliseconds(value.Value)})",
             "OnPoison" => $".OnPoison((global::Waverless.Apps.PoisonPolicy){Number(value.Value)})",
             "ValueAtEvent" => value.Value is true ? ".ValueAtEvent()" : null,

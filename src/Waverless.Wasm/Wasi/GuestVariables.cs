@@ -109,9 +109,7 @@ internal static class GuestVariables
 
         foreach (var (name, value) in request.Headers)
         {
-            // Skip the 'Proxy' header. It would set HTTP_PROXY, which lets a client choose the proxy
-            // for the program's outgoing requests.
-            if (!name.Equals("Proxy", StringComparison.OrdinalIgnoreCase))
+            if (HasVariable(name))
             {
                 yield return (
                     $"HTTP_{name.ToUpperInvariant().Replace('-', '_')}",
@@ -120,6 +118,16 @@ internal static class GuestVariables
             }
         }
     }
+
+    /// <summary>Returns whether a request header is passed as a variable.</summary>
+    /// <remarks>
+    /// <c>Proxy</c> would set <c>HTTP_PROXY</c>, which lets a client choose the proxy for the program's
+    /// outgoing requests. <c>X_User</c> would set the variable of <c>X-User</c>, which lets a client
+    /// forge a header that a gateway sets or removes.
+    /// </remarks>
+    private static bool HasVariable(string header) =>
+        !header.Equals("Proxy", StringComparison.OrdinalIgnoreCase)
+        && header.All(static character => char.IsAsciiLetterOrDigit(character) || character == '-');
 
     /// <summary>
     /// Replaces NUL characters with spaces, because a NUL would end the variable's value.

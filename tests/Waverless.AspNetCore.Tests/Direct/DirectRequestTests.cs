@@ -38,6 +38,23 @@ public sealed class DirectRequestTests(DirectNode direct) : IClassFixture<Direct
     }
 
     [Fact]
+    public async Task A_header_with_underscores_is_removed_if_it_resembles_another_header()
+    {
+        var lines = await ShowAsync(
+            HttpMethod.Get,
+            "/tested/shown",
+            ("X-User", "ann"),
+            ("x_user", "forged"),
+            ("X_Forwarded-For", "forged"),
+            ("X_Own", "mine")
+        );
+
+        Assert.Contains("X-User: ann", lines);
+        Assert.Contains("X_Own: mine", lines);
+        Assert.DoesNotContain(lines, line => line.Contains("forged", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Nobody_outside_can_name_a_call_or_another_address()
     {
         var lines = await ShowAsync(

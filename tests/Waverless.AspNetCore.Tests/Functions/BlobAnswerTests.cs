@@ -33,6 +33,37 @@ public sealed class BlobAnswerTests
             )
             .AddFunction("films/secret", () => FunctionResponse.Blob("secret"), f => f.Get());
 
+    [Theory]
+    [InlineData("text/html", null, true)]
+    [InlineData("image/svg+xml", null, true)]
+    [InlineData("application/xhtml+xml", null, true)]
+    [InlineData("text/xml", null, true)]
+    [InlineData("image/png, text/html", null, true)]
+    [InlineData("image/png", null, false)]
+    [InlineData("application/pdf", null, false)]
+    [InlineData("text/plain", "text/html", false)]
+    public async Task A_stored_media_type_that_can_run_scripts_is_sandboxed(
+        string stored,
+        string? passed,
+        bool isSandboxed
+    )
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction("files/show", () => FunctionResponse.Blob("f", passed), f => f.Reads("f"))
+        );
+        using var content = new MemoryStream("<html>"u8.ToArray());
+        await node
+            .Services.GetRequiredKeyedService<IKvStore>("files")
+            .SetBlobAsync("f", content, stored, fileName: null, TestContext.Current.CancellationToken);
+
+        using var answer = await node.Client.GetAsync("/files/show");
+
+        Assert.Equal("<html>"u8.ToArray(), await answer.Content.ReadAsByteArrayAsync());
+        Assert.Equal("nosniff", Assert.Single(answer.Headers.GetValues("X-Content-Type-Options")));
+        answer.Headers.TryGetValues("Content-Security-Policy", out var policies);
+        Assert.Equal(isSandboxed ? "sandbox" : null, policies?.Single());
+    }
+
     [Fact]
     public async Task Clients_get_the_whole_content_or_a_range()
     {

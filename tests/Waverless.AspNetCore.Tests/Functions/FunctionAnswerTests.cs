@@ -14,8 +14,9 @@ public sealed class FunctionAnswerTests
     [InlineData("plain", null, "text/plain; charset=utf-8")]
     [InlineData("<p>", "text/html", "text/html")]
     [InlineData("<p>", null, "text/plain; charset=utf-8")]
-    [InlineData("<!DOCTYPE html><title>Tea</title>", null, "text/html; charset=utf-8")]
-    [InlineData("\n<html lang=\"en\">", null, "text/html; charset=utf-8")]
+    [InlineData("<!DOCTYPE html><title>Tea</title>", null, "text/plain; charset=utf-8")]
+    [InlineData("\n<html lang=\"en\">", null, "text/plain; charset=utf-8")]
+    [InlineData("<svg xmlns=\"http://www.w3.org/2000/svg\"/>", null, "text/plain; charset=utf-8")]
     [InlineData("[info] all is well", null, "text/plain; charset=utf-8")]
     [InlineData("{", null, "text/plain; charset=utf-8")]
     [InlineData("%PDF-1.7", null, "application/pdf")]
@@ -35,6 +36,32 @@ public sealed class FunctionAnswerTests
 
         Assert.Equal(expected, answer.Content.Headers.ContentType!.ToString());
         Assert.Equal(body, await answer.Content.ReadAsStringAsync());
+        Assert.Equal("nosniff", Assert.Single(answer.Headers.GetValues("X-Content-Type-Options")));
+    }
+
+    [Fact]
+    public async Task A_declared_media_type_applies_unless_the_response_has_its_own()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction("app/text", () => "<html>", f => f.ContentType("text/html"))
+                .AddFunction(
+                    "app/own",
+                    () => InvocationResult.Completed("a,b"u8.ToArray(), "text/csv"),
+                    f => f.ContentType("text/html")
+                )
+                .AddFunction(
+                    "app/bytes",
+                    (Runtime.FunctionContext _) =>
+                        ValueTask.FromResult(InvocationResult.Completed("<html>"u8.ToArray())),
+                    f => f.ContentType("text/html")
+                )
+        );
+
+        foreach (var (name, type) in new[] { ("text", "html"), ("own", "csv"), ("bytes", "html") })
+        {
+            using var answer = await node.Client.GetAsync($"/app/{name}");
+            Assert.Equal($"text/{type}", answer.Content.Headers.ContentType!.ToString());
+        }
     }
 
     [Theory]

@@ -45,6 +45,7 @@ public sealed class ManifestKeyTests
         ["Http.http.put"] = "fns: {f: {«http.put: {call: indirect}»}}",
         ["Http.http.delete"] = "fns: {f: {«http.delete: {call: indirect}»}}",
         ["Http.http.patch"] = "fns: {f: {«http.patch: {call: indirect}»}}",
+        ["Function.content_type"] = "fns: {f: {«content_type: text/html»}}",
         ["Function.rpc"] = "fns: {f: {«rpc: »}}",
         ["Function.messages"] = "fns: {f: {«messages: »}}",
         ["Function.sends"] = "fns: {f: {«sends: [b/g]»}}",
@@ -135,6 +136,18 @@ public sealed class ManifestKeyTests
             NotInText.Any(omitted => key.StartsWith(omitted, StringComparison.Ordinal)),
             ManifestText.Describe(without) == ManifestText.Describe(with)
         );
+    }
+
+    [Theory]
+    [InlineData("content_type: html", "is not a media type")]
+    [InlineData("content_type: 'text/*'", "is not a media type")]
+    [InlineData("content_type: text/html, http.get: {call: direct}", "has no effect")]
+    [InlineData("content_type: text/html, http.get: {call: indirect, answer: cgi}", "has no effect")]
+    public void A_media_type_that_cannot_be_sent_is_rejected(string keys, string why)
+    {
+        var failure = Assert.ThrowsAny<Exception>(() => Read($"fns: {{f: {{{keys}}}}}"));
+
+        Assert.Contains(why, failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>

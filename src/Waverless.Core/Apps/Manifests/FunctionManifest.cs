@@ -23,6 +23,12 @@ public sealed record FunctionManifest
     /// <summary>HTTP requests that call the function, without duplicates. Default: none.</summary>
     public ImmutableArray<HttpTrigger> Http { get; init; } = [];
 
+    /// <summary>
+    /// Media type of the response bodies for which the function sets none. Null to derive the type from
+    /// the response.
+    /// </summary>
+    public string? ContentType { get; init; }
+
     /// <summary>Whether other functions may call this function.</summary>
     public bool Rpc { get; init; }
 

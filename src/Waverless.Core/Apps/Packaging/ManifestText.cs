@@ -74,6 +74,11 @@ internal static class ManifestText
             Line(text, $"messages {function.Messages}");
         }
 
+        if (function.ContentType is { } type)
+        {
+            Line(text, $"content type {type}");
+        }
+
         foreach (var name in function.FormerNames)
         {
             Line(text, $"former {name}");

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net.Http.Headers;
 
 namespace Waverless.Apps.Reading;
 
@@ -30,9 +31,11 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
         var fields = Fields.Of(node, ManifestKeys.Function, what, context.Errors);
         var keys = new KvsReader(context, named.Name).Read(fields["kvs"], sorted: false);
         var conditions = new ConditionReader(context, keys.Grants).Read(fields["condition"]);
+        var http = ReadHttp(fields);
         var function = SettingsReader.Apply(context, fields, named) with
         {
-            Http = ReadHttp(fields),
+            Http = http,
+            ContentType = ReadContentType(fields["content_type"], http),
             Rpc = context.Scalars.Flag(fields["rpc"]),
             Messages = context.Scalars.Flag(fields["messages"]),
             Sends = SendsReader.Read(context, fields["sends"]),
@@ -82,6 +85,30 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
     private static ImmutableArray<YamlEntry> Entries(YamlEntry? kvs) =>
         kvs?.Value is YamlMapping mapping ? mapping.Entries : [];
 
+    private string? ReadContentType(YamlEntry? entry, ImmutableArray<HttpTrigger> http)
+    {
+        if (context.Scalars.Text(entry, ContentTypeSyntax.Expected) is not { } type)
+        {
+            return null;
+        }
+
+        if (!ContentTypeSyntax.IsValid(type))
+        {
+            var why = $"'{type}' is not a media type";
+            context.Errors.Add(entry!.Value, why, ContentTypeSyntax.Expected);
+        }
+        else if (http.Any(trigger => trigger.IsCgi || trigger.Call == CallKind.Direct))
+        {
+            context.Errors.Add(
+                entry!.Key,
+                "'content_type' has no effect with 'answer: cgi' or 'call: direct'",
+                "a Content-Type header in the function's response"
+            );
+        }
+
+        return type;
+    }
+
     private ImmutableArray<HttpTrigger> ReadHttp(Fields fields)
     {
         var http = ImmutableArray.CreateBuilder<HttpTrigger>();
@@ -122,4 +149,15 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
 
         return null;
     }
+}
+
+/// <summary>Checks the media type that a function declares for its responses.</summary>
+internal static class ContentTypeSyntax
+{
+    public const string Expected = "a media type such as 'text/html; charset=utf-8'";
+
+    public static bool IsValid(string type) =>
+        !type.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        && MediaTypeHeaderValue.TryParse(type, out var parsed)
+        && parsed.MediaType?.Contains('*', StringComparison.Ordinal) == false;
 }

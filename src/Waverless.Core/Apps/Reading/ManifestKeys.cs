@@ -38,6 +38,7 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Function { get; } =
     [
         .. Http,
+        "content_type",
         "rpc",
         "messages",
         "sends",

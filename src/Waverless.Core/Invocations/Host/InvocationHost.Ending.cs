@@ -16,6 +16,11 @@ internal sealed partial class InvocationHost
             result = result with { Error = WithoutSecrets(error) };
         }
 
+        if (Function.Manifest.ContentType is { } type && result is { ContentType: null, Body.IsEmpty: false })
+        {
+            result = result with { ContentType = type };
+        }
+
         return _shared is { } shared
             ? FinishSharedAsync(shared, result)
             : FinishUnsharedAsync(result);

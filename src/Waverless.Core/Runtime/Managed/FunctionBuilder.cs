@@ -408,6 +408,7 @@ public sealed partial class FunctionBuilder
             FormerNames = [.. _formerNames],
             Http = [.. _http],
             Rpc = _rpc,
+            ContentType = _contentType,
             Messages = _messages,
             IsWorkflow = _isWorkflow,
             Timer = _timer,

@@ -1,0 +1,24 @@
+using Waverless.Apps.Reading;
+
+namespace Waverless.Runtime.Managed;
+
+public sealed partial class FunctionBuilder
+{
+    private string? _contentType;
+
+    /// <summary>
+    /// Sets the media type of the text, bytes or JSON that the function returns. A response with a
+    /// media type of its own, such as an <c>IResult</c>, keeps that type.
+    /// </summary>
+    /// <param name="mediaType">Media type, such as <c>text/html; charset=utf-8</c>.</param>
+    public FunctionBuilder ContentType(string mediaType)
+    {
+        ArgumentNullException.ThrowIfNull(mediaType);
+        _contentType = ContentTypeSyntax.IsValid(mediaType)
+            ? mediaType
+            : throw Invalid(
+                $"'{mediaType}' is not a media type; expected {ContentTypeSyntax.Expected}."
+            );
+        return this;
+    }
+}
