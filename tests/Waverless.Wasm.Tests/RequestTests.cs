@@ -105,7 +105,12 @@ public sealed class RequestTests
             HttpPath = "/app/read",
             HttpHead = new HttpHead(
                 "",
-                [new("X_Tenant", "forged"), new("X-Tenant", "acme"), new("X-Empty", ""), new("X_Other", "forged")]
+                [
+                    new("X_Tenant", "forged"),
+                    new("X-Tenant", "acme"),
+                    new("X-Empty", ""),
+                    new("X_Other", "forged"),
+                ]
             ),
         };
         var call = app.Call("read", Payload.FromText(name), request: request);

@@ -19,8 +19,17 @@ internal static class HostResult
         if (services.GetService<HostResults>() is { } shared)
         {
             shared.Run = RunAsync;
+            shared.ContentOf = ContentOf;
         }
     }
+
+    private static (object? Value, bool IsJson) ContentOf(object result) =>
+        result switch
+        {
+            INestedHttpResult nested => ContentOf(nested.Result),
+            IValueHttpResult json => (json.Value, true),
+            _ => (result, false),
+        };
 
     private static async ValueTask<InvocationResult> RunAsync(
         IServiceProvider services,

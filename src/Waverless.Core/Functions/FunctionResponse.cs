@@ -181,16 +181,16 @@ public sealed class FunctionResponse
         var headers = _blob is { } blob
             ? _headers.Add(KeyValuePair.Create(BlobBody.Header, BodyOf(context, blob).Encode()))
             : _headers;
-        var body = _value is null
-            ? _body
-            : JsonSerializer.SerializeToUtf8Bytes(_value, types(_value.GetType()));
-        return InvocationResult.Completed(
-            body,
-            _value is null ? _contentType : WebJson.MediaType
-        ) with
+        var head = new ResponseHead(Status, headers);
+        if (_value is null)
         {
-            Head = new ResponseHead(Status, headers),
-        };
+            return InvocationResult.Completed(_body, _contentType) with { Head = head };
+        }
+
+        var type = types(_value.GetType());
+        var body = JsonSerializer.SerializeToUtf8Bytes(_value, type);
+        var result = InvocationResult.Completed(body, WebJson.MediaType) with { Head = head };
+        return context.Protect(result, _value, type);
     }
 
     private BlobBody BodyOf(FunctionContext context, KvKey blob)

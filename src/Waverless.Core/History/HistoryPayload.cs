@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Invocations;
 
 namespace Waverless.History;
 
@@ -44,6 +45,27 @@ internal readonly record struct HistoryPayload(
         isMasked |= !masked.IsComplete;
         var shown = Of(new ReadOnlySequence<byte>(masked.Bytes), contentType);
         return shown with { Length = bytes.Length };
+    }
+
+    /// <summary>
+    /// Creates the stored form of a response, without its sensitive fields and the secrets of the input.
+    /// </summary>
+    public static HistoryPayload OfResponse(
+        in InvocationResult result,
+        SensitiveFields? sensitive,
+        InvocationSecrets? secrets
+    )
+    {
+        var body =
+            SensitiveFields
+                .Union(sensitive, result.Head?.Sensitive ?? [])
+                ?.ApplyToResponse(new(result.Body), result.ContentType, [])
+                .Bytes
+            ?? result.Body;
+        return Of(new(secrets?.Mask(body) ?? body), result.ContentType) with
+        {
+            Length = result.Body.Length,
+        };
     }
 
     /// <summary>Returns the payload without its bytes and media type.</summary>

@@ -11,6 +11,7 @@ namespace Waverless.History;
 /// </summary>
 internal sealed class HistoryRecorder(
     HistoryQueue queue,
+    AppCatalog catalog,
     uint node,
     TimeProvider time,
     ulong bootId
@@ -72,20 +73,21 @@ internal sealed class HistoryRecorder(
             (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         var isFull = function.Manifest.History == HistoryMode.Full;
         var payload = RequestInput.PayloadOf(call);
-        var sensitive = isFull ? function.Sensitive : null;
-        var (isMasked, isAnswerMasked) = (false, false);
+        var sensitive = isFull
+            ? SensitiveInput.FieldsOf(function.Sensitive, call.Event, catalog.Current)
+            : null;
+        var secrets = sensitive is null
+            ? null
+            : InvocationSecrets.Of(call, catalog.Current, end.Buffered?.Value);
+        var isMasked = false;
         var input = HistoryPayload.Of(
             payload.Bytes,
             payload.ContentType,
             call.Event?.Kind.IsKeyChange() == true ? null : sensitive,
             ref isMasked
         );
-        var output = HistoryPayload.Of(
-            new(result.Body),
-            result.ContentType,
-            sensitive,
-            ref isAnswerMasked
-        );
+        var output = HistoryPayload.OfResponse(result, isFull ? function.Sensitive : null, secrets);
+        failure = failure is null ? null : secrets?.Mask(failure) ?? failure;
         return new HistoryEntry
         {
             Id = IdOf(call),

@@ -13,6 +13,7 @@ internal static class HeaderRules
         "Transfer-Encoding",
         "Upgrade",
         BlobBody.Header,
+        ResponseHead.SensitiveHeader,
     ];
 
     /// <summary>

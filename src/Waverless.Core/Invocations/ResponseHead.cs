@@ -19,12 +19,31 @@ internal sealed record ResponseHead(
 
     /// <summary>Headers that clients receive.</summary>
     public ImmutableArray<KeyValuePair<string, string>> ClientHeaders =>
-        RequestValues.Find(Headers, BlobBody.Header) is null
-            ? Headers
-            : Headers.RemoveAll(header => header.Key == BlobBody.Header);
+        Headers.RemoveAll(static header => header.Key is BlobBody.Header or SensitiveHeader);
+
+    /// <summary>Sensitive fields of the body that the function's manifest may not declare.</summary>
+    public ImmutableArray<string> Sensitive =>
+        RequestValues.Find(Headers, SensitiveHeader) is { } names
+            ? [.. names.Split(' ').Select(Uri.UnescapeDataString)]
+            : [];
+
+    /// <summary>
+    /// Header that holds <see cref="Sensitive"/>, so that the names are stored and sent with the result.
+    /// The header is not sent to clients, and functions cannot set it.
+    /// </summary>
+    public const string SensitiveHeader = "Waverless-Sensitive";
 
     private const char Separator = '\n';
     private const string Colon = ": ";
+
+    /// <summary>Returns a copy that names the sensitive fields of the body.</summary>
+    public ResponseHead WithSensitive(IEnumerable<string> names) =>
+        this with
+        {
+            Headers = Headers.Add(
+                new(SensitiveHeader, string.Join(' ', names.Select(Uri.EscapeDataString)))
+            ),
+        };
 
     /// <summary>
     /// Combines the media type, the status and the headers of a response into one string for

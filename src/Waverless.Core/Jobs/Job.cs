@@ -39,8 +39,8 @@ public sealed record Job
     public string? Error { get; init; }
 
     /// <summary>
-    /// Response of the function. Null if the job has not succeeded, or if the response is larger than 64
-    /// KiB.
+    /// Response of the function. Null if the function has not returned, or if the response is larger than
+    /// 64 KiB.
     /// </summary>
     public InvocationResult? Result { get; init; }
 

@@ -179,8 +179,9 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             : null;
 
     /// <summary>
-    /// Records in a commit that a job has succeeded. Writes the new status and queues the
-    /// continuation job, if any. If a workflow called the job, only replies to the workflow instead.
+    /// Records in a commit that a job's function has returned. Writes the new status and queues the
+    /// continuation job, if any. If a workflow called the job, only replies to the workflow instead. A
+    /// response with a status of 400 or higher fails the job without a retry or a continuation.
     /// </summary>
     public void Succeeded(
         Commit commit,
@@ -202,22 +203,26 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
 
         var now = Now;
         var isKept = result.Body.Length <= JobLimits.ResultBytesMax;
+        var isRefused = result.HttpStatus >= 400;
         Put(
             commit,
             tag,
             Describe(home, function, record, tag) with
             {
-                State = JobState.Succeeded,
+                State = isRefused ? JobState.Failed : JobState.Succeeded,
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
-                Error = null,
+                Error = isRefused
+                    ? $"The function responded with status {result.HttpStatus}."
+                    : null,
                 StartedAt = now - elapsed,
                 EndedAt = now,
                 Result = isKept ? result : null,
-                ContinuedBy = tag.Then is { } next
-                    ? Continue(commit, home, next, result.Body, record)
-                    : null,
+                ContinuedBy =
+                    !isRefused && tag.Then is { } next
+                        ? Continue(commit, home, next, result.Body, record)
+                        : null,
             }
         );
     }

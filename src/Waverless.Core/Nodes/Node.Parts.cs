@@ -40,7 +40,13 @@ internal sealed partial class Node
             {
                 Health = Health,
             };
-            recorder = new HistoryRecorder(queue, _parts.Settings.NodeId, _parts.Time, BootId);
+            recorder = new HistoryRecorder(
+                queue,
+                Catalog,
+                _parts.Settings.NodeId,
+                _parts.Time,
+                BootId
+            );
             history = new InvocationHistory(store, queue);
         }
 

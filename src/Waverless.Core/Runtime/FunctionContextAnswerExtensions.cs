@@ -71,10 +71,11 @@ public static class FunctionContextAnswerExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        return InvocationResult.Completed(
+        var result = InvocationResult.Completed(
             JsonSerializer.SerializeToUtf8Bytes(value, type),
             context.ContentType ?? WebJson.MediaType
         );
+        return context.Protect(result, value, type);
     }
 
     /// <summary>
@@ -141,10 +142,31 @@ public static class FunctionContextAnswerExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(result);
         return context.HostResults.Run is { } run
-            ? run(context.Services, result, context.CancellationToken)
+            ? ProtectAsync(
+                context,
+                result,
+                run(context.Services, result, context.CancellationToken)
+            )
             : throw new InvalidOperationException(
                 $"'{context.Address}' returned an IResult, but the host has not called "
                     + $"MapWaverless(); expected a {nameof(FunctionResponse)}."
             );
+    }
+
+    private static async ValueTask<InvocationResult> ProtectAsync(
+        FunctionContext context,
+        object result,
+        ValueTask<InvocationResult> running
+    )
+    {
+        var response = await running;
+        var (value, isJson) = context.HostResults.ContentOf?.Invoke(result) ?? (result, false);
+        if (value is null)
+        {
+            return response;
+        }
+
+        var type = isJson ? SensitiveContract.Find(context.HostJson, value.GetType()) : null;
+        return context.Protect(response, SensitiveContract.OfResponse(value, type));
     }
 }

@@ -1,3 +1,5 @@
+using Waverless.Invocations;
+
 namespace Waverless.Workflows;
 
 /// <summary>A step or event in the history of a workflow. Immutable.</summary>
@@ -42,4 +44,7 @@ public sealed record WorkflowStep
 
     /// <summary>Result of the step. Empty if it has none.</summary>
     public ReadOnlyMemory<byte> Result { get; init; }
+
+    /// <summary>Status and headers of a called function's response. Null if there are none.</summary>
+    internal ResponseHead? Head { get; init; }
 }

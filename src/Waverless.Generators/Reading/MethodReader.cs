@@ -53,7 +53,7 @@ internal sealed class MethodReader(
         }
 
         var settings = declared
-            .Concat(SensitiveMembers.Read(method))
+            .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(parameters.RequiredServices)
             .Distinct();

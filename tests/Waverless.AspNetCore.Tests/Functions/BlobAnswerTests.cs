@@ -54,7 +54,13 @@ public sealed class BlobAnswerTests
         using var content = new MemoryStream("<html>"u8.ToArray());
         await node
             .Services.GetRequiredKeyedService<IKvStore>("files")
-            .SetBlobAsync("f", content, stored, fileName: null, TestContext.Current.CancellationToken);
+            .SetBlobAsync(
+                "f",
+                content,
+                stored,
+                fileName: null,
+                TestContext.Current.CancellationToken
+            );
 
         using var answer = await node.Client.GetAsync("/files/show");
 

@@ -142,7 +142,10 @@ public sealed class ManifestKeyTests
     [InlineData("content_type: html", "is not a media type")]
     [InlineData("content_type: 'text/*'", "is not a media type")]
     [InlineData("content_type: text/html, http.get: {call: direct}", "has no effect")]
-    [InlineData("content_type: text/html, http.get: {call: indirect, answer: cgi}", "has no effect")]
+    [InlineData(
+        "content_type: text/html, http.get: {call: indirect, answer: cgi}",
+        "has no effect"
+    )]
     public void A_media_type_that_cannot_be_sent_is_rejected(string keys, string why)
     {
         var failure = Assert.ThrowsAny<Exception>(() => Read($"fns: {{f: {{{keys}}}}}"));

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Waverless.Invocations;
 
 namespace Waverless.History;
 
@@ -69,6 +70,40 @@ public sealed class SensitiveFieldTests
 
         Assert.Empty(masked);
         Assert.False(isComplete);
+    }
+
+    [Theory]
+    [InlineData("""{"password":"teapot"}""", Form)]
+    [InlineData("""{/* a */"password":"teapot",}""", Json)]
+    [InlineData("\uFEFF{\"password\":\"teapot\"}", Json)]
+    [InlineData("%7B%22password%22:%22teapot%22%7D", Form)]
+    [InlineData("a=1&data=%7B%22password%22:%22teapot%22%7D", Form)]
+    [InlineData("users%5B0%5D.password=teapot", Form)]
+    [InlineData("password=teapot", null)]
+    [InlineData(
+        "--b\r\nContent-Disposition: form-data; name=\"password\"\r\n\r\nteapot\r\n--b--\r\n",
+        "multipart/form-data; boundary=b"
+    )]
+    public void A_value_is_hidden_and_found_in_each_format(string input, string? type)
+    {
+        var found = new List<string>();
+
+        SensitiveInput.CollectPayload(Fields, new(Encoding.UTF8.GetBytes(input)), type, found);
+
+        Assert.Equal(["teapot"], found);
+        Assert.DoesNotContain("teapot", Apply(input, type).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void With_too_many_values_the_whole_text_is_masked()
+    {
+        var values = Enumerable
+            .Range(10_000, InvocationSecrets.ValuesMax + 1)
+            .Select(n => $"{n}")
+            .ToList();
+
+        Assert.Equal("pin ***", new InvocationSecrets(values[1..]).Mask("pin 10001"));
+        Assert.Equal("***", new InvocationSecrets(values).Mask("pin 10001"));
     }
 
     [Fact]

@@ -12,6 +12,7 @@ internal static class ReplayJson
     public static void Write(
         Utf8JsonWriter json,
         in InvocationResult result,
+        SensitiveFields? sensitive,
         TimeSpan took,
         CommitPreview? preview
     )
@@ -23,7 +24,7 @@ internal static class ReplayJson
         }
 
         json.WriteNumber("durationMs", took.TotalMilliseconds);
-        var output = HistoryPayload.Of(new(result.Body), result.ContentType);
+        var output = HistoryPayload.OfResponse(result, sensitive, secrets: null);
         HistoryJson.WritePayload(json, "output", output);
         if (preview is not null)
         {

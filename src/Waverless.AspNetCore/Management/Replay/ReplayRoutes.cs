@@ -73,9 +73,10 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var replay = new Replay(entry.Id, preview);
         var result = await node.Replays.ReplayAsync(entry, payload, replay, ct);
         var took = time.GetElapsedTime(began);
+        var sensitive = SensitiveFields.Of(node.Catalog, entry.Function);
         await ManagementResponse.WriteAsync(
             context,
-            json => ReplayJson.Write(json, result, took, preview)
+            json => ReplayJson.Write(json, result, sensitive, took, preview)
         );
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
@@ -14,6 +15,7 @@ namespace Waverless.Apps;
 internal sealed class DeployedFunction
 {
     private readonly bool _reachesOtherApps;
+    private SensitiveFields? _sensitive;
 
     public DeployedFunction(DeployedApp app, FunctionManifest manifest, int index, Gate gate)
     {
@@ -26,7 +28,7 @@ internal sealed class DeployedFunction
         Capabilities = CapabilitySet.Create(app.Manifest, manifest, app.FindManifest);
         Statistics = new FunctionStatistics(app.Time);
         Sampler = new HistorySampler(app.Time.TimestampFrequency);
-        Sensitive = SensitiveFields.Of(manifest.Sensitive);
+        _sensitive = SensitiveFields.Of(manifest.Sensitive);
         _reachesOtherApps = manifest.Kvs.Any(grant => grant.Pattern.App is not null);
         Affinity = new AffinityFilter(Address, manifest.Affinity);
         IsDirect = app.Loaded.Traits.ServesHttp && manifest.IsDirect;
@@ -64,7 +66,7 @@ internal sealed class DeployedFunction
     /// <summary>
     /// Fields whose values must not be stored in the history. Null if there are none.
     /// </summary>
-    public SensitiveFields? Sensitive { get; }
+    public SensitiveFields? Sensitive => Volatile.Read(ref _sensitive);
 
     /// <summary>
     /// Decides whether to include the value of the triggering key when an event is sent to another
@@ -109,6 +111,10 @@ internal sealed class DeployedFunction
     /// of their partition.
     /// </summary>
     public bool UsesTransaction { get; set; }
+
+    /// <summary>Adds sensitive fields that the manifest does not declare. Thread-safe.</summary>
+    public void AddSensitive(ImmutableArray<string> names) =>
+        ImmutableInterlocked.Update(ref _sensitive, SensitiveFields.Union, names);
 
     /// <summary>
     /// Updates <see cref="Capabilities"/> from the keys that other apps share. Called after each

@@ -8,6 +8,12 @@ public sealed record FunctionManifest
     /// <summary>Maximum number of former names of a function.</summary>
     internal const int FormerNamesMax = 64;
 
+    /// <summary>Entry of <see cref="Sensitive"/> that stands for the whole payload.</summary>
+    internal const string WholePayload = "$payload";
+
+    /// <summary>Entry of <see cref="Sensitive"/> that stands for the whole response.</summary>
+    internal const string WholeResponse = "$response";
+
     /// <summary>Name of the function within its app.</summary>
     public required string Name { get; init; }
 

@@ -13,6 +13,12 @@ internal static class FailureMessage
     /// <summary>Maximum size of a payload that is included, in bytes.</summary>
     public const int PayloadBytesMax = 256 * 1024;
 
+    /// <summary>Returns whether a payload begins like one that <see cref="Of"/> has created.</summary>
+    public static bool MayBe(ReadOnlySpan<byte> payload) =>
+        payload.StartsWith("{\"id\":\""u8)
+        && payload[7..].IndexOf((byte)'"') is >= 0 and var end
+        && payload[(7 + end)..].StartsWith("\",\"function\":\""u8);
+
     public static byte[] Of(DeadLetter letter)
     {
         var payload =

@@ -8,24 +8,58 @@ namespace Waverless.History;
 internal static class JsonMask
 {
     /// <summary>
-    /// Maximum number of payload bytes that are searched for sensitive values. The rest of a longer
-    /// payload is omitted.
+    /// Default number of payload bytes that are shown. The rest of a longer payload is omitted.
     /// </summary>
     public const int BytesMax = 64 * 1024;
 
     private static readonly byte[] Mask = Encoding.UTF8.GetBytes($"\"{SensitiveFields.Mask}\"");
 
+    // As lenient as any options of the serializer, so that no accepted payload goes unsearched.
+    private static readonly JsonReaderOptions Lenient = new()
+    {
+        AllowTrailingCommas = true,
+        CommentHandling = JsonCommentHandling.Skip,
+        MaxDepth = int.MaxValue,
+    };
+
+    private static ReadOnlySpan<byte> ByteOrderMark => [0xEF, 0xBB, 0xBF];
+
+    /// <summary>Returns whether a payload begins like a JSON object, array, string or comment.</summary>
+    public static bool MayBeJson(ReadOnlySequence<byte> payload)
+    {
+        var reader = new SequenceReader<byte>(payload);
+        reader.IsNext(ByteOrderMark, advancePast: true);
+        reader.AdvancePastAny(" \t\r\n"u8);
+        return reader.TryPeek(out var first) && "{[\"/"u8.Contains(first);
+    }
+
+    /// <summary>Collects all strings and numbers of a JSON text, up to its first error.</summary>
+    public static void CollectAll(ReadOnlySpan<byte> json, ICollection<string> found)
+    {
+        var reader = new Utf8JsonReader(json.StartsWith(ByteOrderMark) ? json[3..] : json, Lenient);
+        try
+        {
+            _ = reader.Read() && TrySkip(ref reader, found);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            // No function can read the values after the error as JSON.
+        }
+    }
+
     public static MaskedPayload Apply(
         SensitiveFields fields,
         ReadOnlySequence<byte> payload,
-        ICollection<string> found
+        ICollection<string> found,
+        int bytesMax
     )
     {
-        var isWhole = payload.Length <= BytesMax;
-        var json = payload.Slice(0, Math.Min(payload.Length, BytesMax)).ToArray();
-        var masked = new ArrayBufferWriter<byte>(json.Length);
+        var isWhole = payload.Length <= bytesMax;
+        var json = payload.Slice(0, Math.Min(payload.Length, bytesMax)).ToArray();
+        json = json.AsSpan().StartsWith(ByteOrderMark) ? json[3..] : json;
+        var masked = new ArrayBufferWriter<byte>(json.Length + 1);
         var (copied, hasMasked) = (0, false);
-        var reader = new Utf8JsonReader(json, isWhole, default);
+        var reader = new Utf8JsonReader(json, isWhole, new JsonReaderState(Lenient));
         try
         {
             while (reader.Read())
@@ -63,9 +97,15 @@ internal static class JsonMask
                 copied = (int)reader.BytesConsumed;
             }
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             // Not JSON, so the sensitive parts are unknown.
+            return default;
+        }
+
+        if (!isWhole && reader.TokenType == JsonTokenType.None)
+        {
+            // The shown bytes end within the first token, which is therefore a top-level scalar.
             return default;
         }
 

@@ -9,17 +9,26 @@ internal static class QueryMask
     /// <summary>Returns the query string without sensitive values.</summary>
     public static string Apply(SensitiveFields fields, string query, ICollection<string> found)
     {
+        if (IsSensitiveJson(fields, Decode(query), found))
+        {
+            return SensitiveFields.Mask;
+        }
+
         var parts = query.Split('&');
         for (var i = 0; i < parts.Length; i++)
         {
             var equals = parts[i].IndexOf('=', StringComparison.Ordinal);
-            if (equals < 0 || !fields.Contains(Decode(parts[i][..equals])))
+            var value = Decode(parts[i][(equals + 1)..]);
+            var isNamed = equals >= 0 && fields.Contains(Decode(parts[i][..equals]));
+            if (isNamed)
             {
-                continue;
+                found.Add(value);
             }
 
-            found.Add(Decode(parts[i][(equals + 1)..]));
-            parts[i] = parts[i][..(equals + 1)] + SensitiveFields.Mask;
+            if (isNamed || IsSensitiveJson(fields, value, found))
+            {
+                parts[i] = parts[i][..(equals + 1)] + SensitiveFields.Mask;
+            }
         }
 
         return string.Join('&', parts);
@@ -28,14 +37,24 @@ internal static class QueryMask
     public static MaskedPayload Apply(
         SensitiveFields fields,
         ReadOnlySequence<byte> form,
-        ICollection<string> found
+        ICollection<string> found,
+        int bytesMax
     )
     {
-        var before = found.Count;
-        var text = Encoding.UTF8.GetString(form.Slice(0, Math.Min(form.Length, JsonMask.BytesMax)));
-        var masked = Encoding.UTF8.GetBytes(Apply(fields, text, found));
-        return new MaskedPayload(masked, found.Count == before && masked.Length == form.Length);
+        var text = Encoding.UTF8.GetString(form.Slice(0, Math.Min(form.Length, bytesMax)));
+        var masked = Apply(fields, text, found);
+        var bytes = Encoding.UTF8.GetBytes(masked);
+        return new MaskedPayload(bytes, masked == text && bytes.Length == form.Length);
     }
 
-    private static string Decode(string text) => Uri.UnescapeDataString(text.Replace('+', ' '));
+    public static string Decode(string text) => Uri.UnescapeDataString(text.Replace('+', ' '));
+
+    /// <summary>Returns whether a text begins like JSON and cannot be shown unchanged.</summary>
+    private static bool IsSensitiveJson(
+        SensitiveFields fields,
+        string text,
+        ICollection<string> found
+    ) =>
+        text.AsSpan().TrimStart() is ['{' or '[', ..]
+        && !fields.Apply(new(Encoding.UTF8.GetBytes(text)), null, found, int.MaxValue).IsComplete;
 }

@@ -90,7 +90,7 @@ internal static class RecordedTarget
         var masked = QueryMask.Apply(sensitive, query, found);
         foreach (var value in found.Where(static value => value.Length > 0))
         {
-            path = path.Replace(value, SensitiveFields.Mask, StringComparison.Ordinal);
+            path = path.Replace(Escape(value)!, SensitiveFields.Mask, StringComparison.Ordinal);
         }
 
         return $"{path}?{masked}";

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.History;
@@ -56,4 +57,7 @@ internal readonly ref struct InvocationEnd(ref readonly FunctionOutcome outcome)
     /// First log lines of the invocation. Null if there are none or they are not recorded.
     /// </summary>
     public IReadOnlyList<HistoryLine>? Lines { get; init; }
+
+    /// <summary>Bytes of a streamed payload. Null if the function has not buffered a stream.</summary>
+    public StrongBox<Payload>? Buffered { get; init; }
 }

@@ -11,12 +11,15 @@ internal sealed partial class InvocationHost
     /// </summary>
     public ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
     {
-        if (result.Error is { } error && Function.Sensitive is not null)
+        if (result.Error is { } error)
         {
-            result = result with { Error = WithoutSecrets(error) };
+            result = WithoutSecrets(result, error);
         }
 
-        if (Function.Manifest.ContentType is { } type && result is { ContentType: null, Body.IsEmpty: false })
+        if (
+            Function.Manifest.ContentType is { } type
+            && result is { ContentType: null, Body.IsEmpty: false }
+        )
         {
             result = result with { ContentType = type };
         }
@@ -65,6 +68,7 @@ internal sealed partial class InvocationHost
             Traffic = _traffic,
             Trace = _trace,
             Lines = _lines,
+            Buffered = _buffered,
         };
         runner.Listeners.Ended(end);
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.History;
@@ -13,7 +14,11 @@ internal sealed partial class InvocationHost
 
     private int _loggedChars;
     private InvocationSecrets? _secrets;
+    private StrongBox<Payload>? _buffered;
     private List<HistoryLine>? _lines;
+
+    /// <summary>Sets the bytes of a streamed payload, so that its sensitive values can be masked.</summary>
+    public void SetBuffered(in Payload payload) => (_buffered, _secrets) = (new(payload), null);
 
     public void Log(LogLevel level, string message)
     {
@@ -53,14 +58,32 @@ internal sealed partial class InvocationHost
     /// </summary>
     private string WithoutSecrets(string text)
     {
-        if (Function.Sensitive is null)
+        var secrets = _secrets;
+        if (secrets is null || secrets.Fields != Function.Sensitive)
         {
-            return text;
+            _secrets = secrets = InvocationSecrets.Of(
+                Call,
+                runner.Commits.Catalog,
+                _buffered?.Value
+            );
         }
 
-        _secrets ??= InvocationSecrets.Of(Call);
-        return _secrets?.Mask(text) ?? text;
+        return secrets?.Mask(text) ?? text;
     }
+
+    /// <summary>Masks the sensitive values in the error of a result.</summary>
+    private InvocationResult WithoutSecrets(in InvocationResult result, string error) =>
+        result with
+        {
+            Error = WithoutSecrets(error),
+            Invalid = result.Invalid is { } invalid
+                ? new([
+                    .. invalid.Items.Select(item =>
+                        KeyValuePair.Create(item.Key, WithoutSecrets(item.Value))
+                    ),
+                ])
+                : null,
+        };
 
     /// <summary>
     /// Adds a log line to the invocation history, regardless of the host's log levels.

@@ -97,6 +97,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         _calls = null;
         _lines?.Clear();
         _secrets = null;
+        _buffered = null;
         _activity = null;
         _ambientActivity = null;
         _call = default;

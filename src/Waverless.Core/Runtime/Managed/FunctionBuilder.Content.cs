@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps.Reading;
 
 namespace Waverless.Runtime.Managed;
@@ -21,4 +22,16 @@ public sealed partial class FunctionBuilder
             );
         return this;
     }
+
+    /// <summary>
+    /// Declares the members with <see cref="Waverless.Functions.SensitiveAttribute"/> in the function's
+    /// JSON types. Needed only for types that are not in the function's signature.
+    /// </summary>
+    /// <param name="input">JSON metadata of the payload. Null to declare none.</param>
+    /// <param name="output">JSON metadata of the response. Null to declare none.</param>
+    public FunctionBuilder SensitiveJson(JsonTypeInfo? input, JsonTypeInfo? output) =>
+        Sensitive([
+            .. input is null ? [] : SensitiveContract.Of(input).AsPayload,
+            .. output is null ? [] : SensitiveContract.Of(output).AsResponse,
+        ]);
 }

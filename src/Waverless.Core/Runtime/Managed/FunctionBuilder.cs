@@ -358,6 +358,7 @@ public sealed partial class FunctionBuilder
     /// </summary>
     /// <param name="fields">
     /// Names of JSON properties, form fields or parameters of the query string. Case-insensitive.
+    /// <c>$payload</c> stands for the whole payload, and <c>$response</c> for the whole response.
     /// </param>
     public FunctionBuilder Sensitive(params string[] fields)
     {

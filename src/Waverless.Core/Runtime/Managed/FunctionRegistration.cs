@@ -78,11 +78,12 @@ internal sealed class FunctionRegistration
     {
         ArgumentNullException.ThrowIfNull(handler);
         ArgumentNullException.ThrowIfNull(output);
+        ArgumentNullException.ThrowIfNull(input);
         return ForInput(
             address,
             input,
             async (payload, context) => context.AnswerJson(await handler(payload, context), output),
-            configure
+            SensitiveMembers.Declare(configure, handler, input, output)
         );
     }
 
@@ -101,11 +102,12 @@ internal sealed class FunctionRegistration
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
+        ArgumentNullException.ThrowIfNull(input);
         return ForInput(
             address,
             input,
             (payload, context) => FunctionResults.OfTaskAsync(handler(payload, context)),
-            configure
+            SensitiveMembers.Declare(configure, handler, input, null)
         );
     }
 
@@ -128,7 +130,7 @@ internal sealed class FunctionRegistration
         return ForContext(
             address,
             async context => context.AnswerJson(await handler(context), output),
-            configure
+            SensitiveMembers.Declare(configure, handler, null, output)
         );
     }
 
@@ -180,8 +182,7 @@ internal sealed class FunctionRegistration
         Action<FunctionBuilder>? configure
     )
     {
-        ArgumentNullException.ThrowIfNull(input);
-        var declaration = SensitiveMembers.AddTo(FunctionDeclaration.Of(address, configure), input);
+        var declaration = FunctionDeclaration.Of(address, configure);
         if (declaration.Manifest.IsStartedByKeysOnly)
         {
             throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)));

@@ -65,21 +65,22 @@ internal static class InvocationOutcome
         {
             if (failure.Status != InvocationStatus.Conflict)
             {
-                environment.Log.FunctionThrew(MaskSecrets(exception, call), call.Address, call.Id);
+                environment.Log.FunctionThrew(
+                    context.MaskSecrets(exception),
+                    call.Address,
+                    call.Id
+                );
             }
 
             return InvocationResult.Fail(failure.Status, failure.Reason).WithFunction(call.Address);
         }
 
-        environment.Log.FunctionThrew(MaskSecrets(exception, call), call.Address, call.Id);
+        environment.Log.FunctionThrew(context.MaskSecrets(exception), call.Address, call.Id);
         return InvocationResult.Fail(
             InvocationStatus.Failed,
             $"'{call.Address}' threw {exception.GetType().Name}: {exception.Message}"
         );
     }
-
-    private static Exception MaskSecrets(Exception exception, Invocation call) =>
-        InvocationSecrets.Of(call)?.Mask(exception) ?? exception;
 
     private static InvocationResult TimedOut(Invocation call) =>
         InvocationResult.Fail(

@@ -222,7 +222,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
         catch (Exception e)
         {
-            environment.Log.AbandonedFunctionThrew(e, call.Address, call.Id);
+            environment.Log.AbandonedFunctionThrew(context.MaskSecrets(e), call.Address, call.Id);
         }
 
         Interlocked.Decrement(ref _abandoned);

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Invocations;
 
 namespace Waverless.Workflows;
 
@@ -130,6 +131,7 @@ internal sealed class WorkflowTimeline
                 EndedAt = Time(item.TimeMs),
                 Error = null,
                 Result = item.Data,
+                Head = ResponseHead.Split(item.Type).Head,
             },
             HistoryKind.Failed => step with
             {

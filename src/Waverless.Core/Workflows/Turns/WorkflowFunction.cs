@@ -43,7 +43,7 @@ internal static class WorkflowFunction
                             + $"{WorkflowLimits.ResultBytesMax}."
                     );
             },
-            WithSensitive(configure, input, output)
+            SensitiveMembers.Declare(configure, code, input, output)
         );
     }
 
@@ -65,7 +65,7 @@ internal static class WorkflowFunction
                 await code(flow, Read(payload, input));
                 return InvocationResult.Completed();
             },
-            WithSensitive(configure, input)
+            SensitiveMembers.Declare(configure, code, input, null)
         );
     }
 
@@ -100,19 +100,6 @@ internal static class WorkflowFunction
             }
         );
     }
-
-    private static Action<FunctionBuilder> WithSensitive(
-        Action<FunctionBuilder>? configure,
-        params JsonTypeInfo[] types
-    ) =>
-        builder =>
-        {
-            configure?.Invoke(builder);
-            if (types.SelectMany(SensitiveMembers.Of).ToArray() is { Length: > 0 } names)
-            {
-                builder.Sensitive(names);
-            }
-        };
 
     /// <summary>
     /// Starts a workflow in response to a request, a key change, a timer or an ordinary message. The

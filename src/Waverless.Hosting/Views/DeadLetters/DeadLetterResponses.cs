@@ -52,7 +52,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
 
     /// <summary>Returns a dead letter with its payload and errors.</summary>
     public ValueTask<ViewResponse> FindAsync(string text, CancellationToken ct) =>
-        RespondAsync(text, async id => Of(text, await node.DeadLetters.FindAsync(id, ct)));
+        RespondAsync(text, async id => Of(node, await node.DeadLetters.FindAsync(id, ct), text));
 
     /// <summary>Replays or drops a dead letter.</summary>
     public ValueTask<ViewResponse> ChangeAsync(string text, bool isReplay, CancellationToken ct) =>
@@ -65,19 +65,28 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
                         : node.DeadLetters.DropAsync(id, ct)
                 )
                     ? ViewResponse.Of(json => json.WriteNumber(NameOf(isReplay), 1))
-                    : Of(text, null)
+                    : Missing(text)
         );
 
     /// <summary>
     /// Returns a dead letter with its payload and errors, or an error if it does not exist.
     /// </summary>
-    public static ViewResponse Of(string? id, DeadLetter? letter) =>
+    public static ViewResponse Of(Node node, DeadLetter? letter, string id) =>
         letter is null
-            ? ViewResponse.Error(
-                ViewResponse.NotFound,
-                $"There is no dead letter '{id}'; expected an id from the list of dead letters."
-            )
-            : ViewResponse.Of(json => DeadLetterJson.WriteMembers(json, letter, inFull: true));
+            ? Missing(id)
+            : ViewResponse.Of(json =>
+                DeadLetterJson.WriteMembers(
+                    json,
+                    DeadLetterMask.Apply(node.Catalog.Current, letter),
+                    inFull: true
+                )
+            );
+
+    public static ViewResponse Missing(string id) =>
+        ViewResponse.Error(
+            ViewResponse.NotFound,
+            $"There is no dead letter '{id}'; expected an id from the list of dead letters."
+        );
 
     private static string NameOf(bool isReplay) => isReplay ? "replayed" : "dropped";
 
@@ -107,7 +116,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     {
         if (!DeadLetterId.TryParse(text, out var id))
         {
-            return Of(text, null);
+            return Missing(text);
         }
 
         try

@@ -32,7 +32,7 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
         {
             return DeadLetterId.TryParse(text, out var id)
                 ? await RespondAsync(id, ct)
-                : DeadLetterResponses.Of(text, null);
+                : DeadLetterResponses.Missing(text);
         }
 
         return DeadLetterFilter.TryRead(query, out var wanted, out var problem)
@@ -45,7 +45,7 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
         {
             Replay => Count(await node.DeadLetters.ReplayAsync(id, ct) ? 1 : 0),
             Drop => Count(await node.DeadLetters.DropAsync(id, ct) ? 1 : 0),
-            _ => DeadLetterResponses.Of($"{id}", await node.DeadLetters.FindAsync(id, ct)),
+            _ => DeadLetterResponses.Of(node, await node.DeadLetters.FindAsync(id, ct), $"{id}"),
         };
 
     private async ValueTask<ViewResponse> RespondAsync(DeadLetterQuery query, CancellationToken ct)

@@ -1,10 +1,11 @@
 using Waverless.Jobs;
+using Waverless.Nodes;
 using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>Lists, shows and cancels the jobs of all nodes for the management API.</summary>
-internal sealed class JobResponses(IJobs jobs)
+internal sealed class JobResponses(IJobs jobs, Node node)
 {
     private const string Expected =
         "app, function, state (waiting, running, retrying, succeeded, failed or cancelled), after, "
@@ -41,7 +42,12 @@ internal sealed class JobResponses(IJobs jobs)
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
             ? ViewResponse.Of(json =>
-                JobStatusJson.WriteMembers(json, job, withErrors: true, withResult: true)
+                JobStatusJson.WriteMembers(
+                    json,
+                    JobMask.Apply(node.Catalog.Current, job),
+                    withErrors: true,
+                    withResult: true
+                )
             )
             : Missing(id);
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Waverless.Apps;
 using Waverless.History;
 using Waverless.Invocations;
@@ -8,7 +7,7 @@ namespace Waverless.Hosting.Views;
 
 /// <summary>
 /// Masks the fields that a workflow, or a function that it calls, declares as sensitive. The values of
-/// these fields are also masked in error messages.
+/// these fields are also masked in error messages and in other steps.
 /// </summary>
 internal static class WorkflowMask
 {
@@ -22,17 +21,25 @@ internal static class WorkflowMask
         var own = FieldsOf(catalog, workflow.Function);
         var values = new List<string>();
         var masked = steps.Select(MaskPayloads).ToList();
-        var result = workflow.Result is { } ended
-            ? InvocationResult.Completed(Mask(ended.Body, own), ended.ContentType)
-            : workflow.Result;
+        var body = MaskResult(workflow.Result?.Body ?? default, own);
         var secrets = new InvocationSecrets(values);
+        var result = workflow.Result is { } ended
+            ? InvocationResult.Completed(secrets.Mask(body), ended.ContentType)
+            : workflow.Result;
         return (
             workflow with
             {
                 Error = MaskText(workflow.Error),
                 Result = result,
             },
-            masked.ConvertAll(step => step with { Error = MaskText(step.Error) })
+            masked.ConvertAll(step =>
+                step with
+                {
+                    Error = MaskText(step.Error),
+                    Input = secrets.Mask(step.Input),
+                    Result = secrets.Mask(step.Result),
+                }
+            )
         );
 
         WorkflowStep MaskPayloads(WorkflowStep step)
@@ -43,14 +50,27 @@ internal static class WorkflowMask
                     : null;
             return step with
             {
-                Input = Mask(Mask(step.Input, own), called),
-                Result = Mask(Mask(step.Result, own), called),
+                Input = MaskInput(MaskInput(step.Input, own), called),
+                Result = MaskResult(
+                    MaskResult(step.Result, own),
+                    SensitiveFields.Union(called, step.Head?.Sensitive ?? [])
+                ),
             };
         }
 
-        ReadOnlyMemory<byte> Mask(ReadOnlyMemory<byte> payload, SensitiveFields? fields) =>
-            fields?.Apply(new ReadOnlySequence<byte>(payload), contentType: null, values).Bytes
-            ?? payload;
+        ReadOnlyMemory<byte> MaskInput(ReadOnlyMemory<byte> payload, SensitiveFields? fields)
+        {
+            if (fields is null)
+            {
+                return payload;
+            }
+
+            SensitiveInput.CollectPayload(fields, new(payload), null, values);
+            return fields.Apply(new(payload), null, []).Bytes;
+        }
+
+        ReadOnlyMemory<byte> MaskResult(ReadOnlyMemory<byte> body, SensitiveFields? fields) =>
+            fields?.ApplyToResponse(new(body), null, values).Bytes ?? body;
 
         string? MaskText(string? text) => text is null ? null : secrets.Mask(text);
     }

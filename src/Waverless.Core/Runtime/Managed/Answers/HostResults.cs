@@ -18,4 +18,10 @@ internal sealed class HostResults
         CancellationToken,
         ValueTask<InvocationResult>
     >? Run { get; set; }
+
+    /// <summary>
+    /// Callback that returns the value that an <c>IResult</c> writes as JSON. For other kinds of results,
+    /// returns the result itself. Null if the host has no HTTP endpoints.
+    /// </summary>
+    public Func<object, (object? Value, bool IsJson)>? ContentOf { get; set; }
 }

@@ -32,6 +32,7 @@ internal static class PayloadJson
     )
         where TType : JsonTypeInfo
     {
+        context.ProtectPayload(type);
         var payload = Deserialize(context, type, read);
         JsonRules.Check(context, payload, type);
         return payload;

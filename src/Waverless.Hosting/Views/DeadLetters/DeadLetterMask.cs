@@ -1,0 +1,24 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Masks the sensitive fields in the payload of a dead letter.</summary>
+internal static class DeadLetterMask
+{
+    public static DeadLetter Apply(CatalogSnapshot catalog, DeadLetter letter)
+    {
+        var record = letter.Record;
+        var own = SensitiveFields.Of(catalog, letter.Function);
+        if (SensitiveInput.FieldsOf(own, record, catalog) is not { } fields)
+        {
+            return letter;
+        }
+
+        // The headers, the user and the query string of a stored request are omitted.
+        var payload = fields.Apply(new(RequestInput.PayloadOf(record)), null, [], int.MaxValue);
+        return letter with { Record = record with { Payload = payload.Shown } };
+    }
+}
