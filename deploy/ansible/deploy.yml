@@ -10,6 +10,25 @@
       run_once: true
       register: packed
 
+    - name: Look for ICU, which .NET needs
+      ansible.builtin.find: {paths: /usr/lib, patterns: "libicuuc.so.*", recurse: true, depth: 2}
+      register: icu
+
+    - name: Install ICU
+      when: icu.matched == 0
+      block:
+        - name: Update the list of packages
+          ansible.builtin.apt: {update_cache: true}
+
+        # The name contains the version, which differs between distributions.
+        - name: Find the package
+          ansible.builtin.command: apt-cache search --names-only '^libicu[0-9]+$'
+          register: icu_packages
+          changed_when: false
+
+        - name: Install the package
+          ansible.builtin.apt: {name: "{{ icu_packages.stdout.split()[0] }}"}
+
     - name: Create the user
       ansible.builtin.user: {name: "{{ app }}", system: true, create_home: false, shell: /usr/sbin/nologin}
 
@@ -48,14 +67,27 @@
   become: true
   serial: 1
   max_fail_percentage: 0
+  vars:
+    # Written after a successful update, so that the next run repeats an update that failed or did not start.
+    record:
+      dest: "/opt/{{ app }}/started"
+      content: "{{ packed.stat.checksum }} {{ settings_file.checksum }} {{ service_file.checksum }}"
   tasks:
+    - name: Compare with the last successful update
+      ansible.builtin.copy: {dest: "{{ record.dest }}", content: "{{ record.content }}", mode: "0600"}
+      check_mode: true
+      register: started
+
     - name: Select the version
       ansible.builtin.file: {src: "/opt/{{ app }}/{{ packed.stat.checksum[:12] }}", dest: "/opt/{{ app }}/current", state: link}
       register: selected
 
     - name: Update the host
-      when: selected.changed or settings_file.changed or service_file.changed
+      when: selected.changed or started.changed
       block:
+        - name: Mark the update as incomplete
+          ansible.builtin.file: {path: "{{ record.dest }}", state: absent}
+
         - name: Send new requests to other hosts
           ansible.builtin.include_tasks: {file: balance.yml}
           vars: {state: drain}
@@ -73,3 +105,6 @@
         - name: Send requests to the host again
           ansible.builtin.include_tasks: {file: balance.yml}
           vars: {state: ready}
+
+        - name: Mark the update as complete
+          ansible.builtin.copy: {dest: "{{ record.dest }}", content: "{{ record.content }}", mode: "0600"}

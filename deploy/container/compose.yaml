@@ -6,7 +6,8 @@ services:
     image: ${IMAGE:-shop}
     deploy:
       replicas: 3
-    ports: ["8080-8082:8080"]
+    # Only for this machine, because /metrics needs no key.
+    ports: ["127.0.0.1:8080-8082:8080"]
     environment:
       Waverless__Postgres__ConnectionString: Host=db;Username=postgres;Password=${DB_PASSWORD:?};Database=postgres
       Waverless__Http__ApiKeys__0: ${API_KEY:?}

@@ -13,9 +13,6 @@ spec:
   template:
     metadata:
       labels: {app: shop}
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8080"
     spec:
       # 5 s for preStop, 10 s for running calls (Waverless:DrainTimeout), and time to hand over the data.
       terminationGracePeriodSeconds: 60
@@ -39,7 +36,6 @@ spec:
             - secretRef: {name: shop}
           env:
             - {name: Waverless__DataFolder, value: /data}
-            - {name: Waverless__Http__AllowAnonymousMetrics, value: "true"}
           # The first start can wait for the database.
           startupProbe:
             httpGet: {path: /health/ready, port: http}

@@ -17,7 +17,9 @@ def send(caller):
         if os.path.exists(end):
             return
         body = f"seat-{caller}-{number}".encode()
-        request = urllib.request.Request(url, body, {"Content-Type": "text/plain"})
+        # The balancer repeats a POST only if it has an idempotency key.
+        headers = {"Content-Type": "text/plain", "Idempotency-Key": body.decode()}
+        request = urllib.request.Request(url, body, headers)
         try:
             with urllib.request.urlopen(request, timeout=60) as response:
                 results[response.read() == body + b" is yours for 15 minutes"] += 1
