@@ -28,6 +28,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
 {
     private RocksDatabase? _database;
     private EngineBackup? _backup;
+    private SpaceReclaimer? _reclaimer;
     private EngineCore? _core;
     private LogSource? _log;
 
@@ -82,6 +83,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
                     () => DiskSpace.FreeBytes(options.Folder)
                 )
             );
+            _reclaimer = keyspace.Reclaimer;
             _backup = new EngineBackup(database, options.Folder, time);
             var metrics = options.Meters is { } meters ? new StorageMetrics(meters, time) : null;
 
@@ -232,6 +234,11 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
+        if (_reclaimer is not null)
+        {
+            await _reclaimer.StopAsync();
+        }
+
         if (_core is not null)
         {
             await _core.CloseAsync();

@@ -7,6 +7,8 @@ namespace Waverless.Storage;
 /// <summary>Options of a <see cref="RocksDbStorageEngine"/>.</summary>
 public sealed record RocksDbStorageOptions
 {
+    internal const long WriteBufferBytesDefault = 64L * 1024 * 1024;
+
     /// <summary>
     /// Data folder. It is created if it does not exist. Only one engine can have it open at a time.
     /// </summary>
@@ -27,8 +29,11 @@ public sealed record RocksDbStorageOptions
     /// Size in bytes of the buffer that collects writes before they are written to a table file. Up
     /// to three buffers are in use at the same time.
     /// </summary>
-    /// <value>Default: 64 MiB.</value>
-    public long WriteBufferBytes { get; init; } = 64L * 1024 * 1024;
+    /// <value>
+    /// Default: 64 MiB. With the default of <see cref="DiskReserveBytes"/>, a disk of less than 2 GiB
+    /// reduces the default to 1/128 of its size.
+    /// </value>
+    public long WriteBufferBytes { get; init; } = WriteBufferBytesDefault;
 
     /// <summary>
     /// Maximum size of the write-ahead log in bytes. Beyond it, the oldest writes are moved to
@@ -38,7 +43,8 @@ public sealed record RocksDbStorageOptions
     public long LogBytesMax { get; init; } = 256L * 1024 * 1024;
 
     /// <summary>
-    /// Free disk space in bytes below which writes are rejected with <c>StorageFull</c>.
+    /// Free disk space in bytes below which writes are rejected with <c>StorageFull</c>. Deletions
+    /// are still accepted.
     /// </summary>
     /// <remarks>
     /// The reserve leaves room to flush accepted writes, and lets writes resume as soon as space is

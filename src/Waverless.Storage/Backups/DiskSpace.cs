@@ -5,6 +5,8 @@ namespace Waverless.Storage.Backups;
 /// <summary>Reads the free space of disks.</summary>
 internal static class DiskSpace
 {
+    private const long SmallDiskBytes = 2L << 30;
+
     /// <summary>
     /// Returns the free bytes on the disk of a folder. Null if the operating system does not report
     /// them.
@@ -25,18 +27,19 @@ internal static class DiskSpace
     /// Returns the default number of bytes to keep free: space to flush two write buffers, but at
     /// most an eighth of the disk.
     /// </summary>
-    public static long Reserve(RocksDbStorageOptions options)
-    {
-        try
-        {
-            var total = new DriveInfo(options.Folder).TotalSize;
-            return Math.Min(2 * options.WriteBufferBytes, total / 8);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return 0;
-        }
-    }
+    public static long Reserve(RocksDbStorageOptions options) =>
+        Math.Min(2 * options.WriteBufferBytes, TotalBytes(options.Folder) / 8 ?? 0);
+
+    /// <summary>
+    /// Returns the size of the write buffer. The default is reduced on a small disk, because opening
+    /// the store writes the buffers to table files, which must fit into the default reserve.
+    /// </summary>
+    public static long WriteBufferBytes(RocksDbStorageOptions options) =>
+        options.WriteBufferBytes == RocksDbStorageOptions.WriteBufferBytesDefault
+        && options.DiskReserveBytes is null
+        && TotalBytes(options.Folder) is > 0 and < SmallDiskBytes and var total
+            ? Math.Max(total / 128, 1 << 20)
+            : options.WriteBufferBytes;
 
     /// <summary>
     /// Throws if the disk of a folder has less free space than the given number of bytes.
@@ -49,6 +52,18 @@ internal static class DiskSpace
                 StorageError.Failed,
                 $"storage: {folder} has {free} bytes of free space, but {bytes} are needed"
             );
+        }
+    }
+
+    private static long? TotalBytes(string folder)
+    {
+        try
+        {
+            return new DriveInfo(folder).TotalSize;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
         }
     }
 }

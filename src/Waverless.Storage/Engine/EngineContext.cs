@@ -103,7 +103,7 @@ internal sealed class EngineContext
         var began = Metrics?.Begin() ?? 0;
         var outcome = Keyspace.Write(batch, Sync);
         Metrics?.RecordWrite(began, batch.Bytes, outcome.IsWritten);
-        if (!outcome.IsWritten || _health == StorageHealth.Full)
+        if (!outcome.IsWritten || (_health == StorageHealth.Full && !outcome.HasUsedReserve))
         {
             ChangeHealth(outcome);
         }

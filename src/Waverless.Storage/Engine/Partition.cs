@@ -181,6 +181,12 @@ internal sealed partial class Partition
                 return i;
             }
 
+            if (i > first && _context.Health == StorageHealth.Full)
+            {
+                // A full disk accepts deletions, but not in a batch with other writes.
+                return i;
+            }
+
             var decision = _applier.Apply(GetState(), pending.Commit, pending.Skipped);
             if (decision.Outcome == ApplyOutcome.WriteGroupFirst)
             {

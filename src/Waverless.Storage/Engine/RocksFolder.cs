@@ -21,13 +21,13 @@ internal static class RocksFolder
         {
             RestoreSwap.Finish(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)));
             Directory.CreateDirectory(folder);
+            var buffer = DiskSpace.WriteBufferBytes(options);
             var database = OpenChecked(
                 folder,
-                new RocksTuning(
-                    options.BlockCacheBytes,
-                    options.WriteBufferBytes,
-                    options.LogBytesMax
-                )
+                new RocksTuning(options.BlockCacheBytes, buffer, options.LogBytesMax)
+                {
+                    HasSmallTables = buffer < options.WriteBufferBytes,
+                }
             );
             WriteOwner(folder);
             TableLoad.DeleteAbandoned(folder);

@@ -19,6 +19,16 @@ internal sealed class DiskGuard(long reserveBytes, Func<long?> freeBytes)
     public const long CheckIntervalBytes = 1024 * 1024;
 
     private long _bytesUntilCheck;
+    private volatile bool _wasNearlyFull;
+
+    /// <summary>Whether a check has ever found less than twice the reserve free.</summary>
+    public bool WasNearlyFull => _wasNearlyFull;
+
+    /// <summary>
+    /// Returns whether a rejected write fits into the reserve. An eighth of the reserve stays free,
+    /// because RocksDB stops all writes after one has failed.
+    /// </summary>
+    public bool FitsReserve(int bytes) => freeBytes() - bytes >= reserveBytes / 8;
 
     /// <summary>
     /// Returns why a write of the given size is rejected. Null if it is accepted.
@@ -37,10 +47,15 @@ internal sealed class DiskGuard(long reserveBytes, Func<long?> freeBytes)
         }
 
         var room = free - reserveBytes - bytes;
+        if (room < reserveBytes)
+        {
+            _wasNearlyFull = true;
+        }
+
         Volatile.Write(ref _bytesUntilCheck, Math.Clamp(room, 0, CheckIntervalBytes));
         return room >= 0
             ? null
             : $"storage: the disk is full: {free} bytes are free, of which {reserveBytes} are reserved "
-                + "for writes that were already accepted";
+                + "for deletions and for writes that were already accepted";
     }
 }

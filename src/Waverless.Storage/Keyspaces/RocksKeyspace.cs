@@ -13,6 +13,9 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
 {
     private readonly RocksView _currentView = new(database, snapshot: null);
 
+    /// <summary>Frees the space of deleted records when the disk is full.</summary>
+    public SpaceReclaimer Reclaimer { get; } = new(database);
+
     /// <inheritdoc />
     public int Get(ReadOnlySpan<byte> key, Span<byte> buffer) => _currentView.Get(key, buffer);
 
@@ -39,8 +42,13 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     /// <inheritdoc />
     public WriteOutcome Write(RecordBatch batch, bool sync)
     {
-        if (guard?.CheckWrite(batch.Bytes) is { } full)
+        var full = guard?.CheckWrite(batch.Bytes);
+        if (
+            full is not null
+            && !(SpaceReclaimer.IsDeletion(batch) && guard!.FitsReserve(batch.Bytes))
+        )
         {
+            Reclaimer.Start();
             return new WriteOutcome(CommitStatus.Rejected, CommitRejection.StorageFull, full);
         }
 
@@ -58,7 +66,23 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
             );
         }
 
-        return failure is null ? WriteOutcome.Written : Failure(failure);
+        if (failure is not null)
+        {
+            return Failure(failure);
+        }
+
+        if (guard is { WasNearlyFull: true })
+        {
+            Reclaimer.Track(batch);
+        }
+
+        if (full is null)
+        {
+            return WriteOutcome.Written;
+        }
+
+        Reclaimer.Start();
+        return WriteOutcome.Written with { HasUsedReserve = true };
     }
 
     /// <inheritdoc />

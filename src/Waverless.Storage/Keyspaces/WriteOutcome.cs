@@ -15,6 +15,9 @@ internal readonly record struct WriteOutcome(
     /// <summary>Outcome of a successful write.</summary>
     public static WriteOutcome Written => default;
 
+    /// <summary>Whether the disk is full, and the batch was accepted because it only deletes.</summary>
+    public bool HasUsedReserve { get; init; }
+
     /// <summary>Whether all records were written.</summary>
     public bool IsWritten => Status == CommitStatus.Committed;
 }

@@ -46,6 +46,36 @@ internal sealed unsafe partial class RocksDatabase
     }
 
     /// <summary>
+    /// Rewrites the table files that overlap [first, last] without their deleted records. Has no
+    /// effect on files for whose new version the disk has no room.
+    /// </summary>
+    public void Compact(byte[] first, byte[] last) =>
+        Run(database =>
+        {
+            fixed (byte* start = first)
+            fixed (byte* end = last)
+            {
+                RocksDbNative.rocksdb_compact_range(
+                    database,
+                    start,
+                    (nuint)first.Length,
+                    end,
+                    (nuint)last.Length
+                );
+            }
+
+            return 0;
+        });
+
+    /// <summary>Ends the running and all later calls of <see cref="Compact"/>.</summary>
+    public void CancelCompactions() =>
+        Run(static database =>
+        {
+            RocksDbNative.rocksdb_disable_manual_compaction(database);
+            return 0;
+        });
+
+    /// <summary>
     /// Deletes the table files whose records are all in [from, to], even if a snapshot is open.
     /// Records of that range in other files remain.
     /// </summary>

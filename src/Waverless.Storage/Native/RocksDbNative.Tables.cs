@@ -54,6 +54,30 @@ internal static unsafe partial class RocksDbNative
     );
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_compact_range(
+        nint database,
+        byte* from,
+        nuint fromBytes,
+        byte* to,
+        nuint toBytes
+    );
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_disable_manual_compaction(nint database);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_target_file_size_base(nint options, ulong bytes);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_max_bytes_for_level_base(
+        nint options,
+        ulong bytes
+    );
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_max_compaction_bytes(nint options, ulong bytes);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_delete_file_in_range(
         nint database,
         byte* from,

@@ -42,6 +42,15 @@ internal static class RocksOptions
             );
         }
 
+        if (tuning.HasSmallTables)
+        {
+            // The same ratios as in RocksDB's defaults, except for the smaller compactions.
+            var table = (ulong)tuning.WriteBufferBytes;
+            RocksDbNative.rocksdb_options_set_target_file_size_base(options, table);
+            RocksDbNative.rocksdb_options_set_max_bytes_for_level_base(options, 4 * table);
+            RocksDbNative.rocksdb_options_set_max_compaction_bytes(options, 4 * table);
+        }
+
         // Without this option, blocks of deleted files fill the cache even if the store is small.
         RocksDbNative.rocksdb_options_set_uncache_aggressiveness(options, UncacheAlways);
         RocksDbNative.rocksdb_options_set_max_write_buffer_number(options, WriteBuffersMax);

@@ -35,6 +35,11 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     public int CacheShardBits =>
         (int)Math.Clamp(long.Log2(Math.Max(1, BlockCacheBytes / CacheShardBytesMin)), 0, 6);
 
+    /// <summary>
+    /// Whether table files are as small as the write buffer, so that compactions need little space.
+    /// </summary>
+    public bool HasSmallTables { get; init; }
+
     /// <summary>Settings for a database that is opened only briefly.</summary>
     public static RocksTuning Small { get; } = new(Mebibyte, Mebibyte, Mebibyte);
 }

@@ -1,0 +1,124 @@
+using Waverless.Storage.Apply;
+using Waverless.Storage.Native;
+
+namespace Waverless.Storage.Keyspaces;
+
+/// <summary>Returns the space of deleted records to a full disk. Thread-safe.</summary>
+/// <remarks>
+/// RocksDB frees the space during compactions, which only new writes start. A full disk rejects these
+/// writes, so this class compacts the range of the deleted keys.
+/// </remarks>
+internal sealed class SpaceReclaimer(RocksDatabase database)
+{
+    private readonly Lock _lock = new();
+    private (byte[] First, byte[] Last)? _deleted;
+    private Task? _running;
+    private bool _isStopped;
+
+    /// <summary>
+    /// Returns whether a batch deletes data and adds none. The records that accompany a deletion, such
+    /// as its events and its entry in the change log, do not count.
+    /// </summary>
+    public static bool IsDeletion(RecordBatch batch)
+    {
+        var (deletes, deletesData, addsRecords) = (false, false, false);
+        for (var record = batch.Read(); record.MoveNext(); )
+        {
+            var space = SpaceOf(record.Key);
+            if (record.Kind != RecordKind.Put)
+            {
+                deletes = true;
+                deletesData |= space is KeySpace.Values or KeySpace.Records;
+            }
+            else if (space == KeySpace.Values)
+            {
+                return false;
+            }
+            else
+            {
+                addsRecords |= space is KeySpace.Records or KeySpace.Events;
+            }
+        }
+
+        return deletesData || (deletes && !addsRecords);
+    }
+
+    /// <summary>Adds the keys that a written batch has deleted to the next compaction.</summary>
+    public void Track(RecordBatch batch)
+    {
+        for (var record = batch.Read(); record.MoveNext(); )
+        {
+            if (record.Kind != RecordKind.Put)
+            {
+                Add(record.Key, record.Kind == RecordKind.Delete ? record.Key : record.Value);
+            }
+        }
+    }
+
+    /// <summary>Starts a compaction if keys were deleted since the last one.</summary>
+    public void Start()
+    {
+        lock (_lock)
+        {
+            if (_deleted is not null && !_isStopped)
+            {
+                _running ??= Task.Factory.StartNew(
+                    Run,
+                    CancellationToken.None,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                );
+            }
+        }
+    }
+
+    /// <summary>Cancels the compaction. Call this method before the database is closed.</summary>
+    public Task StopAsync()
+    {
+        lock (_lock)
+        {
+            if (_running is not null && !_isStopped)
+            {
+                database.CancelCompactions();
+            }
+
+            _isStopped = true;
+            return _running ?? Task.CompletedTask;
+        }
+    }
+
+    private static KeySpace SpaceOf(ReadOnlySpan<byte> key) =>
+        key.Length < PartitionKeys.PrefixBytes
+            ? KeySpace.Meta
+            : (KeySpace)key[PartitionKeys.PrefixBytes - 1];
+
+    private void Add(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        lock (_lock)
+        {
+            var (first, last) = _deleted ?? (from.ToArray(), to.ToArray());
+            _deleted = (
+                from.SequenceCompareTo(first) < 0 ? from.ToArray() : first,
+                to.SequenceCompareTo(last) > 0 ? to.ToArray() : last
+            );
+        }
+    }
+
+    private void Run()
+    {
+        while (Take() is var (first, last))
+        {
+            database.Compact(first, last);
+        }
+    }
+
+    private (byte[] First, byte[] Last)? Take()
+    {
+        lock (_lock)
+        {
+            var range = _isStopped ? null : _deleted;
+            (_deleted, _running) = (null, range is null ? null : _running);
+            return range;
+        }
+    }
+}
