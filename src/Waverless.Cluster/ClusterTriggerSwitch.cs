@@ -81,11 +81,17 @@ internal sealed class ClusterTriggerSwitch(
     public ValueTask PauseIfRestoredAsync(CancellationToken ct) =>
         Restore == 0 ? default : own.SetPausedAsync(true, ct);
 
-    public async ValueTask PauseAsync(CancellationToken ct = default) =>
+    public async ValueTask PauseAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
         await WaitAppliedAsync(await PublishAsync(true, ct), ct);
+    }
 
-    public async ValueTask ResumeAsync(CancellationToken ct = default) =>
+    public async ValueTask ResumeAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
         await WaitAppliedAsync(await PublishAsync(false, ct), ct);
+    }
 
     /// <summary>
     /// Writes a cluster-wide pause or resume command to the cluster's metadata. Returns the revision

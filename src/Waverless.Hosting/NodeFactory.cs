@@ -79,6 +79,10 @@ internal static class NodeFactory
                 {
                     NodeId = cluster?.Self.Value ?? 1,
                     BacklogSoftMax = options.BacklogMax,
+                    // Functions copy their payloads, for example into strings of twice the size.
+                    BufferedBytesMax =
+                        options.BufferedBytesMax
+                        ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8,
                     AttemptsMax = options.AttemptsMax,
                     MaxRetryDelay = MaxRetryDelay,
                     Deferred = new()

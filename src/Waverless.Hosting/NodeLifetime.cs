@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
 using Waverless.Hosting.Joining;
 using Waverless.Nodes;
@@ -18,6 +19,7 @@ internal sealed class NodeLifetime(
     DrainClock drain,
     TimeProvider time,
     ILogger<NodeLifetime> logger,
+    IServiceProvider services,
     IHostApplicationLifetime? lifetime = null
 ) : IHostedService, IDisposable
 {
@@ -27,6 +29,8 @@ internal sealed class NodeLifetime(
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        CallerContext.Leave();
+        drain.ExtendShutdownTimeout(services);
         await start.OpenAsync(cancellationToken);
         var step = TimeSpan.FromSeconds(RunLimits.StepSeconds);
         _sampleTimer = time.CreateTimer(_ => node.Runs.Tick(), null, step, step);
@@ -43,6 +47,7 @@ internal sealed class NodeLifetime(
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
+        CallerContext.Leave();
         await joins.DisposeAsync();
         drain.Begin();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(

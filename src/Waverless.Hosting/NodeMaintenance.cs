@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage;
@@ -22,16 +23,25 @@ internal sealed class NodeMaintenance(
             $"storage: {engine.GetType().Name} does not support maintenance"
         );
 
-    public Task<BackupReport> BackupAsync(string folder, CancellationToken ct = default) =>
-        engine is RocksDbStorageEngine rocks && folders.Packages is not null
+    public Task<BackupReport> BackupAsync(string folder, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return engine is RocksDbStorageEngine rocks && folders.Packages is not null
             ? installer.RunExclusiveAsync(() => BackupAsync(rocks, folder, ct), ct)
             : Store.BackupAsync(folder, ct);
+    }
 
-    public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default) =>
-        Store.VerifyAsync(ct);
+    public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return Store.VerifyAsync(ct);
+    }
 
-    public Task<StoreStatistics> GetStatisticsAsync(CancellationToken ct = default) =>
-        Store.GetStatisticsAsync(ct);
+    public Task<StoreStatistics> GetStatisticsAsync(CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return Store.GetStatisticsAsync(ct);
+    }
 
     private Task<BackupReport> BackupAsync(
         RocksDbStorageEngine rocks,

@@ -47,6 +47,14 @@ public sealed class WaverlessOptions
     public long BacklogMax { get; set; } = 100_000;
 
     /// <summary>
+    /// Maximum total size in bytes of the request bodies that the node holds in memory. At this limit,
+    /// calls with a body of more than 64 KiB are rejected with <c>Overloaded</c>. A single body may
+    /// exceed the limit.
+    /// </summary>
+    /// <value>Default: null, an eighth of the memory that the .NET heap may use. At least 0.</value>
+    public long? BufferedBytesMax { get; set; }
+
+    /// <summary>
     /// Maximum number of timers that code can create in a partition. At this limit, host code that
     /// creates a timer gets the error <c>Overloaded</c>. Functions can create timers up to ten times
     /// this limit, and then get the error <c>StorageFull</c>.

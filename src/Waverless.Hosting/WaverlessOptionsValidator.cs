@@ -47,6 +47,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         CheckDeferred(defects, nameof(options.DelayedMessagesMax), options.DelayedMessagesMax);
         CheckQuota(defects, nameof(options.AppBytesMax), options.AppBytesMax);
         CheckQuota(defects, nameof(options.AppKeysMax), options.AppKeysMax);
+        CheckQuota(defects, nameof(options.BufferedBytesMax), options.BufferedBytesMax);
         if (options.DrainTimeout < TimeSpan.Zero || options.DrainTimeout > DrainTimeoutMax)
         {
             const string Range = "00:00:00 to 01:00:00";

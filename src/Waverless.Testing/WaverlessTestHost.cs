@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Binary;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -71,6 +72,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(configure);
         var builder = Host.CreateEmptyApplicationBuilder(
             new HostApplicationBuilderSettings { ContentRootPath = AppContext.BaseDirectory }
@@ -117,6 +119,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var program = await RunningProgram.StartAsync(
             typeof(TProgram).Assembly,
             services =>
@@ -163,7 +166,11 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         string function,
         object? payload = null,
         CancellationToken ct = default
-    ) => InvokeAsync(new InvocationRequest(function, ToPayload(payload)), ct);
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return InvokeAsync(new InvocationRequest(function, ToPayload(payload)), ct);
+    }
 
     /// <summary>
     /// Calls a function as a user and waits for its response. The function's authorization
@@ -181,7 +188,11 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         ClaimsPrincipal user,
         object? payload = null,
         CancellationToken ct = default
-    ) => InvokeAsync(new InvocationRequest(function, ToPayload(payload)) { User = user }, ct);
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return InvokeAsync(new InvocationRequest(function, ToPayload(payload)) { User = user }, ct);
+    }
 
     /// <summary>
     /// Returns a typed client for functions. It has the same limits as <see cref="Invoke(string,
@@ -199,7 +210,11 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         string function,
         object? payload = null,
         CancellationToken ct = default
-    ) => Read<T>(await Invoke(function, payload, ct));
+    )
+    {
+        CallerContext.Leave();
+        return Read<T>(await Invoke(function, payload, ct));
+    }
 
     /// <summary>Calls a function as a user and reads its response as JSON.</summary>
     /// <typeparam name="T">Type of the response.</typeparam>
@@ -209,7 +224,11 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         ClaimsPrincipal user,
         object? payload = null,
         CancellationToken ct = default
-    ) => Read<T>(await Invoke(function, user, payload, ct));
+    )
+    {
+        CallerContext.Leave();
+        return Read<T>(await Invoke(function, user, payload, ct));
+    }
 
     /// <summary>
     /// Waits until no function is running and all events that are due at the current time are
@@ -224,6 +243,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </exception>
     public async Task RunUntilIdleAsync(CancellationToken ct = default)
     {
+        CallerContext.Leave();
         await _idle.SettleAsync(canMove: false, ct);
         await _idle.ThrowIfFailedAsync(ct);
     }
@@ -237,6 +257,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// <inheritdoc cref="RunUntilIdleAsync"/>
     public async Task AdvanceAsync(TimeSpan by, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         await _idle.AdvanceAsync(by, ct);
         await _idle.ThrowIfFailedAsync(ct);
@@ -250,6 +271,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
+        CallerContext.Leave();
         if (Interlocked.Exchange(ref _stop, null) is { } stop)
         {
             _session.Clock.Release();

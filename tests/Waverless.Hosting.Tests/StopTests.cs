@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Contracts.Storage;
 using Waverless.Events;
@@ -31,6 +33,29 @@ public sealed class StopTests
         _release.SetResult();
         Assert.Equal("held", await call);
         await stop;
+    }
+
+    [Theory]
+    [InlineData(10, 30, 30)]
+    [InlineData(90, 30, 110)]
+    [InlineData(90, 5, 5)]
+    [InlineData(90, 600, 600)]
+    public async Task The_default_shutdown_timeout_of_the_host_grows_with_the_drain_timeout(
+        int drain,
+        int configured,
+        int expected
+    )
+    {
+        await using var node = await TestNode.StartAsync(
+            w => w.UseMemory().Configure(o => o.DrainTimeout = TimeSpan.FromSeconds(drain)),
+            builder =>
+                builder.Services.Configure<HostOptions>(host =>
+                    host.ShutdownTimeout = TimeSpan.FromSeconds(configured)
+                )
+        );
+
+        var options = node.Services.GetRequiredService<IOptions<HostOptions>>().Value;
+        Assert.Equal(TimeSpan.FromSeconds(expected), options.ShutdownTimeout);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Events;
 
 namespace Waverless.Cluster.Letters;
@@ -19,32 +20,48 @@ internal sealed class ClusterDeadLetters(IDeadLetters own, ClusterConnection clu
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var pages = await RequestAllAsync(node => Of(node).ListAsync(query, ct));
         var merged = MergedDeadLetters.Of(pages, query.Limit);
         return new DeadLetterPage([.. merged.Letters.Select(item => item.Letter)], merged.Next);
     }
 
-    public ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default) =>
-        HomeOf(id).FindAsync(id, ct);
+    public ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return HomeOf(id).FindAsync(id, ct);
+    }
 
-    public ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default) =>
-        HomeOf(id).ReplayAsync(id, ct);
+    public ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return HomeOf(id).ReplayAsync(id, ct);
+    }
 
-    public ValueTask<bool> DropAsync(DeadLetterId id, CancellationToken ct = default) =>
-        HomeOf(id).DropAsync(id, ct);
+    public ValueTask<bool> DropAsync(DeadLetterId id, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return HomeOf(id).DropAsync(id, ct);
+    }
 
     public async ValueTask<int> ReplayAllAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
-    ) =>
-        (await RequestAllAsync(node => Of(node).ReplayAllAsync(query, ct))).Sum(item =>
+    )
+    {
+        CallerContext.Leave();
+        return (await RequestAllAsync(node => Of(node).ReplayAllAsync(query, ct))).Sum(item =>
             item.Answer
         );
+    }
 
-    public async ValueTask<int> DropAllAsync(
-        DeadLetterQuery query,
-        CancellationToken ct = default
-    ) => (await RequestAllAsync(node => Of(node).DropAllAsync(query, ct))).Sum(item => item.Answer);
+    public async ValueTask<int> DropAllAsync(DeadLetterQuery query, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        return (await RequestAllAsync(node => Of(node).DropAllAsync(query, ct))).Sum(item =>
+            item.Answer
+        );
+    }
 
     private IDeadLetters HomeOf(DeadLetterId id) => Of(cluster.Homes.HomeOf(id.Partition));
 

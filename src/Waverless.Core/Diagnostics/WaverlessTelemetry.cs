@@ -85,6 +85,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge in bytes: memory of the container or machine.</summary>
     public const string MemoryLimit = "waverless.node.memory.limit";
 
+    /// <summary>Gauge in bytes: request bodies of more than 64 KiB that are in memory.</summary>
+    public const string BufferedBytes = "waverless.node.memory.buffered";
+
     /// <summary>
     /// Counter: rejected commits, by app and reason, such as <c>quota_exceeded</c>.
     /// </summary>

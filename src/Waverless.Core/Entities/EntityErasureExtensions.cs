@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Entities;
@@ -21,6 +22,7 @@ public static class EntityErasureExtensions
     )
         where T : class, IEntity<T>
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(store);
         var deleted = await store.DeleteAsync(key, ct);
         return deleted.IsCommitted ? await store.EraseAsync(key.Key, ct) : deleted;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Waverless.Concurrency;
 using Waverless.Entities.Queries;
 using Waverless.Entities.Storing;
 
@@ -75,6 +76,7 @@ public sealed class EntityQuery<T>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async ValueTask<EntityPage<T>> PageAsync(int number, int size)
     {
+        CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(number, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, 1_000);
@@ -107,6 +109,7 @@ public sealed class EntityQuery<T>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async ValueTask<T?> FirstOrDefaultAsync()
     {
+        CallerContext.Leave();
         var page = await PageAsync(1, 1);
         return page.Items.Count == 0 ? null : page.Items[0];
     }
@@ -115,6 +118,7 @@ public sealed class EntityQuery<T>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async ValueTask<long> CountAsync()
     {
+        CallerContext.Leave();
         var count = 0L;
         var scan = Scan(long.MaxValue);
         while (await scan.ReadAsync() is { } entries)
@@ -133,12 +137,14 @@ public sealed class EntityQuery<T>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async IAsyncEnumerable<T> AllAsync()
     {
+        CallerContext.Leave();
         var scan = Scan(long.MaxValue);
         while (await scan.ReadAsync() is { } entries)
         {
             foreach (var entry in entries)
             {
                 yield return T.Entity.Decode(entry);
+                CallerContext.Leave();
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Concurrency;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -20,7 +21,11 @@ public static class EntityStoreExtensions
         EntityKey<T> key,
         CancellationToken ct = default
     )
-        where T : class, IEntity<T> => Open(store, ct).ReadAsync(key);
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return Open(store, ct).ReadAsync(key);
+    }
 
     /// <summary>Writes an entity and its index entries. Replaces the entity if it exists.</summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
@@ -37,7 +42,11 @@ public static class EntityStoreExtensions
         TimeSpan? lifetime = null,
         CancellationToken ct = default
     )
-        where T : class, IEntity<T> => Open(store, ct).SaveAsync(entity, lifetime);
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return Open(store, ct).SaveAsync(entity, lifetime);
+    }
 
     /// <summary>
     /// Writes an entity that does not exist yet. If it exists, nothing is written, and the status is
@@ -57,7 +66,11 @@ public static class EntityStoreExtensions
         TimeSpan? lifetime = null,
         CancellationToken ct = default
     )
-        where T : class, IEntity<T> => Open(store, ct).AddAsync(entity, lifetime);
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return Open(store, ct).AddAsync(entity, lifetime);
+    }
 
     /// <summary>
     /// Reads and updates an entity atomically. If the entity does not exist, nothing is written, and
@@ -82,7 +95,11 @@ public static class EntityStoreExtensions
         TimeSpan? lifetime = null,
         CancellationToken ct = default
     )
-        where T : class, IEntity<T> => Open(store, ct).UpdateAsync(key, change, lifetime);
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return Open(store, ct).UpdateAsync(key, change, lifetime);
+    }
 
     /// <summary>
     /// Deletes an entity and its index entries. Has no effect if the entity does not exist.
@@ -96,7 +113,11 @@ public static class EntityStoreExtensions
         EntityKey<T> key,
         CancellationToken ct = default
     )
-        where T : class, IEntity<T> => Open(store, ct).DeleteAsync(key);
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return Open(store, ct).DeleteAsync(key);
+    }
 
     /// <summary>Starts a query of all entities of a type in partition 0 of the app.</summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
@@ -122,7 +143,11 @@ public static class EntityStoreExtensions
         this IKvStore store,
         CancellationToken ct = default
     )
-        where T : class, IEntity<T> => store.BuildIndexesAsync<T>(static _ => { }, ct);
+        where T : class, IEntity<T>
+    {
+        using var outside = CallerContext.Suspend();
+        return store.BuildIndexesAsync<T>(static _ => { }, ct);
+    }
 
     /// <summary>Builds the indexes of an entity type and invokes a callback after each step.</summary>
     internal static async ValueTask BuildIndexesAsync<T>(

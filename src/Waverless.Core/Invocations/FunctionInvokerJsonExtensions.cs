@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
 
@@ -35,6 +36,7 @@ public static class FunctionInvokerJsonExtensions
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
         var body = JsonSerializer.SerializeToUtf8Bytes(input, inputType);

@@ -23,6 +23,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var chosen = options ?? JobOptions.Default;
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen);
@@ -47,6 +48,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
 
     public async ValueTask<Job?> FindAsync(string id, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         if (!JobId.TryParse(id, out var parsed))
         {
             return null;
@@ -56,8 +58,10 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         return (await ReadAsync(parsed, ct)).Job;
     }
 
-    public ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default) =>
-        JobId.TryParse(id, out var parsed)
+    public ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return JobId.TryParse(id, out var parsed)
             ? runs.WaitAsync(
                 parsed,
                 () => FindAsync(id, ct),
@@ -66,12 +70,14 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
                 ct
             )
             : default;
+    }
 
     public async ValueTask<JobPage> ListAsync(
         JobQuery? query = null,
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var wanted = query ?? new JobQuery();
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, JobQuery.PageMax);
@@ -88,6 +94,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
 
     public async ValueTask<bool> CancelAsync(string id, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         if (!JobId.TryParse(id, out var parsed))
         {
             return false;

@@ -22,20 +22,24 @@ internal sealed class AppKvStore(
         KvKey key,
         IBufferWriter<byte> into,
         CancellationToken ct = default
-    ) =>
-        ready.IsReady
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return ready.IsReady
             ? commits.Metrics.Watch(
                 app,
                 commits.Metrics.Begin(),
                 commits.Engine.GetAsync(commits.PartitionOf(app, key.Span), key, default, into, ct)
             )
             : GetWhenReadyAsync(key, into, ct);
+    }
 
     public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(keys);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var began = commits.Metrics.Begin();
@@ -51,12 +55,14 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         return await ScanAsync(new PartitionId(app, partition), range, ct);
     }
 
     public async ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(scan);
         ArgumentOutOfRangeException.ThrowIfLessThan(scan.Range.Limit, 1);
         await ready.EnsureOpen().OrCancelledAsync(ct);
@@ -106,12 +112,14 @@ internal sealed class AppKvStore(
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default)
     {
+        using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(batch);
         return ready.IsReady ? Commit(batch, ct) : CommitWhenReadyAsync(batch, ct);
     }
 
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         var deleted = await CommitAsync(new KvBatch().Delete(key), ct);
         if (!deleted.IsCommitted)
         {
@@ -141,6 +149,7 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         return blobs.OpenWrite(commits.PartitionOf(app, key.Span), key);
     }
@@ -150,6 +159,7 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         return await blobs.OpenReadAsync(commits.PartitionOf(app, key.Span), key, ct);
     }
@@ -161,6 +171,7 @@ internal sealed class AppKvStore(
         CancellationToken ct = default
     )
     {
+        using var outside = CallerContext.Suspend();
         if (lease is { } span)
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(span, TimeSpan.FromMilliseconds(1));
@@ -176,11 +187,13 @@ internal sealed class AppKvStore(
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var watched = commits.Engine.WatchAsync(new PartitionId(app, partition), after, ct);
         await foreach (var change in watched.WithCancellation(ct))
         {
             yield return change;
+            CallerContext.Leave();
         }
     }
 

@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Locks;
 
 namespace Waverless.Kv;
@@ -42,5 +43,9 @@ public sealed class KvLock : IAsyncDisposable
     internal LockHolder Holder { get; }
 
     /// <summary>Releases the lock.</summary>
-    public ValueTask DisposeAsync() => _leases.ReleaseAsync(Holder);
+    public ValueTask DisposeAsync()
+    {
+        using var outside = CallerContext.Suspend();
+        return _leases.ReleaseAsync(Holder);
+    }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Concurrency;
 
 namespace Waverless.Kv;
 
@@ -31,6 +32,7 @@ public static class KvStoreBulkExtensions
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(store);
         return Decode(await store.GetManyAsync(keys, ct), type);
     }
@@ -66,6 +68,7 @@ public static class KvStoreBulkExtensions
         CancellationToken ct = default
     )
     {
+        using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(store);
         return new BatchChunks(batch => CommitAsync(store, batch, ct)).DeleteAsync(
             range,
@@ -94,6 +97,7 @@ public static class KvStoreBulkExtensions
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(items);
         ArgumentNullException.ThrowIfNull(write);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Waverless.Concurrency;
 
 namespace Waverless.Kv;
 
@@ -16,6 +17,7 @@ public static class KvStoreExtensions
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(store);
         var into = new ArrayBufferWriter<byte>();
         var read = await store.GetAsync(key, into, ct);
@@ -32,10 +34,13 @@ public static class KvStoreExtensions
         this IKvStore store,
         KvKey key,
         CancellationToken ct = default
-    ) =>
-        await store.GetAsync(key, ct) is { } entry
+    )
+    {
+        CallerContext.Leave();
+        return await store.GetAsync(key, ct) is { } entry
             ? Encoding.UTF8.GetString(entry.Value.Span)
             : null;
+    }
 
     /// <summary>Writes a value.</summary>
     /// <param name="store">Store of the app.</param>
@@ -157,6 +162,7 @@ public static class KvStoreExtensions
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(content);
         await using var writer = await store.OpenBlobWriteAsync(key, ct);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Concurrency;
 
 namespace Waverless.Kv;
 
@@ -27,10 +28,13 @@ public static class KvStoreJsonExtensions
         KvKey key,
         JsonTypeInfo<T> type,
         CancellationToken ct = default
-    ) =>
-        await store.GetAsync(key, ct) is { } entry
+    )
+    {
+        CallerContext.Leave();
+        return await store.GetAsync(key, ct) is { } entry
             ? JsonSerializer.Deserialize(entry.Value.Span, type)
             : default;
+    }
 
     /// <inheritdoc cref="GetJsonAsync{T}(IKvStore, KvKey, JsonTypeInfo{T}, CancellationToken)"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]

@@ -156,6 +156,7 @@ internal sealed partial class Node : IAsyncDisposable
             )
             {
                 Activity = parts.Activity,
+                Budget = new PayloadBudget(settings.BufferedBytesMax, parts.Meters),
             },
             _stopping.Token
         )
@@ -167,7 +168,7 @@ internal sealed partial class Node : IAsyncDisposable
         transactions.Observe(Locks, Runner.Turns);
         Jobs = new NodeJobs(_commits, jobs, Readiness);
         Workflows = new NodeWorkflows(_commits, jobs, Readiness);
-        Detached = new DetachedCalls(_commits, Jobs.Queue, Readiness);
+        Detached = new DetachedCalls(_commits, Jobs.Queue, Invoker.Budget, Readiness);
         KeyHistory = new KeyHistory(local);
 
         var eventRunner = new EventRunner(
@@ -368,6 +369,7 @@ internal sealed partial class Node : IAsyncDisposable
     /// </summary>
     public void StartEvents()
     {
+        using var outside = CallerContext.Suspend();
         if (Volatile.Read(ref _stops) == 0)
         {
             Events.Begin(_dispatcher);
@@ -405,6 +407,7 @@ internal sealed partial class Node : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
+        CallerContext.Leave();
         if (Interlocked.Exchange(ref _disposals, 1) != 0)
         {
             return;

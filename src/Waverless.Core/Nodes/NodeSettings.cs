@@ -20,6 +20,9 @@ internal sealed record NodeSettings
 
     public long BacklogHardMax { get; init; } = Backlog.HardMaxDefault;
 
+    /// <summary>Maximum size of the streamed payloads in memory. See <c>PayloadBudget</c>.</summary>
+    public long BufferedBytesMax { get; init; } = long.MaxValue;
+
     public DeferredBounds Deferred { get; init; } = new();
 
     public EventBounds Events { get; init; } = new();

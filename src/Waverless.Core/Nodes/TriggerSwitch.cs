@@ -23,12 +23,14 @@ internal sealed class TriggerSwitch(
 
     public async ValueTask PauseAsync(CancellationToken ct = default)
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         await SetPausedAsync(true, ct);
     }
 
     public async ValueTask ResumeAsync(CancellationToken ct = default)
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         await SetPausedAsync(false, ct);
     }

@@ -60,6 +60,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     internal ImmutableDictionary<string, RequestNeeds> RequestReaders { get; init; } =
         ImmutableDictionary<string, RequestNeeds>.Empty;
 
+    /// <summary>Names of the functions that cannot read their payload.</summary>
+    internal ImmutableHashSet<string> WithoutPayload { get; init; } = [];
+
     /// <summary>
     /// Time after which an unused instance is stopped. Null to use the node's setting.
     /// </summary>

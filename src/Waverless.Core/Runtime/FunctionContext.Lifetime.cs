@@ -176,7 +176,7 @@ public sealed partial class FunctionContext
     /// <summary>
     /// Waits for host calls in progress and rejects all further ones.
     /// </summary>
-    internal ValueTask CloseAsync() => _gate.CloseAsync();
+    internal ValueTask CloseAsync(bool isCancelled) => _gate.CloseAsync(isCancelled);
 
     /// <summary>
     /// Releases the resources of the invocation. Must not be called before the function has ended.

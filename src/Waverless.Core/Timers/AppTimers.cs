@@ -15,6 +15,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CancellationToken ct = default
     )
     {
+        using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(timer);
         return ChangeAsync(new KvBatch().SetTimer(timer), partition, ct);
     }
@@ -23,7 +24,11 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         string name,
         int partition = 0,
         CancellationToken ct = default
-    ) => ChangeAsync(new KvBatch().DeleteTimer(name), partition, ct);
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return ChangeAsync(new KvBatch().DeleteTimer(name), partition, ct);
+    }
 
     public async ValueTask<TimerState?> GetAsync(
         string name,
@@ -31,6 +36,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         TimerKeys.CheckName(name);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var key = TimerKeys.TimerOf(name, isDeclared: false);
@@ -52,6 +58,7 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var range = KvRange.Prefix(new KvKey(TimerKeys.All.ToArray()), limit);

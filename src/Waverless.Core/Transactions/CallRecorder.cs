@@ -29,7 +29,8 @@ internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, Cal
     )
     {
         var ordinal = log.Next();
-        var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), ct);
+        using var lease = runner.Invoker.Budget.Open(payload);
+        var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), lease, ct);
         if (read.Rejection is { } refusal)
         {
             return refusal;

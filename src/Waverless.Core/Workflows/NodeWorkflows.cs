@@ -22,6 +22,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         WorkflowMessage.EnsureDeployed(commits.Catalog, address);
@@ -47,6 +48,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var key = WorkflowRecords.KeyOf(address.Function, id);
@@ -60,6 +62,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var signal = WorkflowInput.SignalOf(address.Function, id, HomeOf(address, id));
@@ -76,16 +79,20 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         string function,
         string id,
         CancellationToken ct = default
-    ) =>
-        await FindAsync(function, id, ct) is { } workflow
+    )
+    {
+        CallerContext.Leave();
+        return await FindAsync(function, id, ct) is { } workflow
             ? await ReadStepsAsync(workflow, ct)
             : null;
+    }
 
     public async ValueTask<WorkflowPage> ListAsync(
         WorkflowQuery? query = null,
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var wanted = query ?? new WorkflowQuery();
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
@@ -99,13 +106,17 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         string name,
         ReadOnlyMemory<byte> data = default,
         CancellationToken ct = default
-    ) => SendAsync(WorkflowMessage.Event(function, id, name, data.ToArray()), ct);
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return SendAsync(WorkflowMessage.Event(function, id, name, data.ToArray()), ct);
+    }
 
-    public ValueTask<bool> CancelAsync(
-        string function,
-        string id,
-        CancellationToken ct = default
-    ) => SendAsync(ControlMessage(function, id, WorkflowInputKind.Cancel), ct);
+    public ValueTask<bool> CancelAsync(string function, string id, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        return SendAsync(ControlMessage(function, id, WorkflowInputKind.Cancel), ct);
+    }
 
     public ValueTask<bool> TerminateAsync(
         string function,
@@ -114,6 +125,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct = default
     )
     {
+        using var outside = CallerContext.Suspend();
         var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
         return SendAsync(ControlMessage(function, id, WorkflowInputKind.Terminate, 0, text), ct);
     }
@@ -126,6 +138,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         if (step is not { } number)
         {
             if (input is not null)

@@ -1,5 +1,6 @@
 using Waverless.Cluster;
 using Waverless.Cluster.Moves;
+using Waverless.Concurrency;
 using Waverless.Hosting.Joining;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -14,6 +15,7 @@ internal sealed class ClusterNodes(Node node, JoinCoordinator joins) : IClusterN
 {
     public async Task LeaveAsync(NodeId? leaving, CancellationToken ct)
     {
+        CallerContext.Leave();
         var cluster = Cluster();
         var id = leaving ?? cluster.Self;
         try
@@ -34,6 +36,7 @@ internal sealed class ClusterNodes(Node node, JoinCoordinator joins) : IClusterN
 
     public Task<JoinInvitation> InviteAsync(TimeSpan? lifetime, CancellationToken ct)
     {
+        using var outside = CallerContext.Suspend();
         return Cluster().Leases is null
             ? joins.InviteAsync(lifetime, ct)
             : throw new ClusterChangeException(

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Cluster.Moves;
+using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -79,6 +80,7 @@ internal sealed class JoinCoordinator(
 
     public async ValueTask DisposeAsync()
     {
+        CallerContext.Leave();
         if (Interlocked.Exchange(ref _disposals, 1) != 0)
         {
             return;

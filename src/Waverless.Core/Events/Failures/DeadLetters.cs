@@ -15,6 +15,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(query);
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(query.Limit, DeadLetterQuery.PageMax);
@@ -35,6 +36,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<DeadLetter?> FindAsync(DeadLetterId id, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         if (parts.Parked.TryFind(id, out _, out var parked))
         {
@@ -53,6 +55,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         using var turn = await keeper.LockAsync(ct);
         return await ReplayLockedAsync([id], ct) == 1;
@@ -63,6 +66,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         var ids = await GetIdsAsync(query, ct);
         using var turn = await keeper.LockAsync(ct);
         var replayed = 0;
@@ -80,6 +84,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<bool> DropAsync(DeadLetterId id, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         using var turn = await keeper.LockAsync(ct);
         return await DropLockedAsync([id], ct) == 1;
@@ -87,6 +92,7 @@ internal sealed class DeadLetters(EventParts parts, DeadLetterKeeper keeper, Nod
 
     public async ValueTask<int> DropAllAsync(DeadLetterQuery query, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         var ids = await GetIdsAsync(query, ct);
         using var turn = await keeper.LockAsync(ct);
         return await DropLockedAsync(ids, ct);

@@ -14,7 +14,12 @@ namespace Waverless.Invocations;
 /// Enqueues calls whose callers do not wait for the response. Each call becomes a message to the
 /// function and is acknowledged when the message is committed.
 /// </summary>
-internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeReadiness ready)
+internal sealed class DetachedCalls(
+    CommitPipeline commits,
+    JobQueue jobs,
+    PayloadBudget budget,
+    NodeReadiness ready
+)
 {
     /// <summary>Enqueues a call as a message.</summary>
     /// <param name="request">The call. Its timeout and its cascade option are ignored.</param>
@@ -58,7 +63,8 @@ internal sealed class DetachedCalls(CommitPipeline commits, JobQueue jobs, NodeR
         }
 
         var bytesMax = Math.Min(MessageLimits.PayloadBytesMax, function.Manifest.Limits.Body);
-        var read = await PayloadReader.ReadAsync(request.Payload, bytesMax, ct);
+        using var lease = budget.Open(request.Payload);
+        var read = await PayloadReader.ReadAsync(request.Payload, bytesMax, lease, ct);
         if (read.Rejection is { } refusal)
         {
             return new DetachedCall(default, refusal.WithFunction(address));

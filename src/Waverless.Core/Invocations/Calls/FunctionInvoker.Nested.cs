@@ -103,10 +103,11 @@ internal sealed partial class FunctionInvoker
                 hasPlace = true;
             }
 
+            using var lease = Budget.Open(payload);
             if (payload.Reader is not null && function.Commit == CommitMode.Atomic)
             {
                 var bodyMax = function.Manifest.Limits.Body;
-                var read = await PayloadReader.ReadAsync(payload, bodyMax, ct);
+                var read = await PayloadReader.ReadAsync(payload, bodyMax, lease, ct);
                 if (read.Rejection is { } unread)
                 {
                     return unread.WithFunction(function.Address);

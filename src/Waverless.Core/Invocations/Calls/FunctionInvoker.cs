@@ -37,6 +37,9 @@ internal sealed partial class FunctionInvoker(
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
 
+    /// <summary>Limits the memory of buffered payloads.</summary>
+    public required PayloadBudget Budget { get; init; }
+
     /// <summary>Rejects new calls, except those from functions that are still running.</summary>
     public void Stop() => _isStopping = true;
 
@@ -45,6 +48,7 @@ internal sealed partial class FunctionInvoker(
         CancellationToken ct = default
     )
     {
+        using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(request);
         return Activity is { } activity
             ? TrackAsync(activity, request, ct)
@@ -325,7 +329,9 @@ internal sealed partial class FunctionInvoker(
         try
         {
             var bodyMax = function.Manifest.Limits.Body;
-            var read = await PayloadReader.ReadAsync(request.Payload, bodyMax, either.Token);
+            var payload = RequestInput.NeededPayloadOf(request, function);
+            using var lease = Budget.Open(payload);
+            var read = await PayloadReader.ReadAsync(payload, bodyMax, lease, either.Token);
             if (read.Rejection is { } refusal)
             {
                 return runner.Listeners.Rejected(function, refusal.WithFunction(function.Address));

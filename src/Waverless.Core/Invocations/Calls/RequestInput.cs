@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Invocations;
@@ -85,20 +86,16 @@ internal static class RequestInput
     /// </summary>
     public static RequestValues? ValuesOf(Invocation call)
     {
-        if (call.Request?.Values is { } values)
-        {
-            return values;
-        }
-
+        var values = call.Request?.Values;
         if (EndOfValues(call) is not { } end)
         {
-            return null;
+            return values;
         }
 
         var stored = RequestValuesJson.Read(call.Payload.Bytes.Slice(0, end));
         // Ignore any user identity that the call's arguments contain, so that a calling function
         // cannot impersonate a user.
-        return HasArguments(call) ? stored with { User = null } : stored;
+        return HasArguments(call) ? stored with { User = values?.User } : values ?? stored;
     }
 
     /// <summary>
@@ -119,6 +116,26 @@ internal static class RequestInput
             : input;
         return Payload.From(body, hasArguments ? null : call.Payload.ContentType);
     }
+
+    /// <summary>
+    /// Returns the payload of a call, or an empty payload in place of an HTTP body that the function
+    /// does not take and that is still a stream.
+    /// </summary>
+    /// <remarks>
+    /// An idempotency key needs the hash of the body. A node that forwards a call sends the whole body
+    /// before it reads the response. In both cases, the body must be read.
+    /// </remarks>
+    public static Payload NeededPayloadOf(InvocationRequest request, DeployedFunction function) =>
+        request
+            is {
+                Payload.Reader: not null,
+                Trigger: TriggerKind.Http,
+                IdempotencyKey: null,
+                Hops: 0
+            }
+        && function.App.Loaded.Traits.WithoutPayload.Contains(function.Address.Function)
+            ? Payload.From(ReadOnlyMemory<byte>.Empty, request.Payload.ContentType)
+            : request.Payload;
 
     /// <summary>
     /// Returns the payload of a message without the route values, headers, user and query string.

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
 
@@ -24,7 +25,11 @@ public sealed class FunctionCall<T>
     /// <exception cref="InvocationRefusedException">
     /// The function failed or responded with an HTTP status of 400 or higher.
     /// </exception>
-    public async Task<T> AsTask() => _read(await _running);
+    public async Task<T> AsTask()
+    {
+        CallerContext.Leave();
+        return _read(await _running);
+    }
 
     /// <summary>
     /// Returns the result with its status, headers and body. A failure of the function is a result

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Security.Claims;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -124,6 +125,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         CancellationToken ct
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(input);
         var payload = input.ToPayload();
         return Context is { } context

@@ -7,9 +7,18 @@ internal static class PayloadReader
 {
     public readonly record struct Outcome(Payload Payload, InvocationResult? Rejection);
 
+    /// <summary>Reads a payload that does not count towards the node's budget.</summary>
+    public static ValueTask<Outcome> ReadAsync(
+        Payload payload,
+        long bytesMax,
+        CancellationToken ct
+    ) => ReadAsync(payload, bytesMax, null, ct);
+
+    /// <summary>Reads a payload, and adds its bytes to the lease unless the lease is null.</summary>
     public static async ValueTask<Outcome> ReadAsync(
         Payload payload,
         long bytesMax,
+        PayloadBudget.Lease? lease,
         CancellationToken ct
     )
     {
@@ -38,12 +47,12 @@ internal static class PayloadReader
             }
 
             var bytes = body.Length + read.Buffer.Length;
-            if (bytes > bytesMax)
+            if ((bytes > bytesMax ? TooLarge(bytes, bytesMax) : lease?.Grow(bytes)) is { } refusal)
             {
                 // Advance the reader, so that its owner can still read and discard the rest of the
                 // body.
                 reader.AdvanceTo(read.Buffer.End);
-                return new Outcome(default, TooLarge(bytes, bytesMax));
+                return new Outcome(default, refusal);
             }
 
             foreach (var segment in read.Buffer)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Waverless.Concurrency;
 
 namespace Waverless.Kv;
 
@@ -48,6 +49,7 @@ internal sealed class BlobStream(KvBlobReader reader) : Stream
         CancellationToken cancellationToken = default
     )
     {
+        CallerContext.Leave();
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var count = await reader.ReadAsync(_position, buffer, cancellationToken);
         _position += count;
@@ -81,6 +83,7 @@ internal sealed class BlobStream(KvBlobReader reader) : Stream
         CancellationToken cancellationToken
     )
     {
+        CallerContext.Leave();
         ValidateCopyToArguments(destination, bufferSize);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         await reader.CopyToAsync(destination, _position, ct: cancellationToken);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Concurrency;
 
 namespace Waverless.Kv;
 
@@ -74,6 +75,7 @@ public sealed class KvBlobReader : IDisposable
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         if (offset >= Length || into.IsEmpty)
         {
@@ -105,6 +107,7 @@ public sealed class KvBlobReader : IDisposable
         CancellationToken ct = default
     )
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(to);
         var buffer = ArrayPool<byte>.Shared.Rent(BlobStore.ChunkBytes);
         try

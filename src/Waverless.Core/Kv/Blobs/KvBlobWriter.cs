@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 
 namespace Waverless.Kv;
@@ -84,6 +85,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     /// </exception>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken ct = default)
     {
+        CallerContext.Leave();
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_blob is not null)
         {
@@ -122,6 +124,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     /// <exception cref="KvWriteException">See <see cref="WriteAsync"/>.</exception>
     public async ValueTask<KvBlob> CompleteAsync(CancellationToken ct = default)
     {
+        CallerContext.Leave();
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_blob is null)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Waverless.Runtime.Managed;
@@ -101,8 +102,33 @@ internal sealed class DelegateBinding
             handler.InvokeAsync,
             readsQuery || request.ReadsQuery,
             request.Needs
-        );
+        ) with
+        {
+            IgnoresPayload =
+                payloads.Count == 0
+                && Array.TrueForAll(_parameters, parameter => IsOutsideBody(parameter, known)),
+        };
     }
+
+    /// <summary>
+    /// Returns whether a parameter that is not the payload gives no access to the request's body.
+    /// </summary>
+    private static bool IsOutsideBody(
+        FunctionParameter parameter,
+        IServiceProviderIsService? known
+    ) =>
+        parameter.Type == typeof(CancellationToken)
+        || parameter.Type == typeof(ClaimsPrincipal)
+        || ParameterSource.Of(parameter.Declaration) switch
+        {
+            { Part: RequestPart.Route or RequestPart.Query or RequestPart.Header } => true,
+            null or { Kind: ParameterSource.Services } => QueryArgument.CanBind(parameter)
+                || (
+                    ContextArgument.TryBind(parameter) is null
+                    && InjectedArgument.TryBind(parameter, known) is not null
+                ),
+            _ => false,
+        };
 
     /// <summary>
     /// Binds a parameter to the payload, to the query string, or to whichever of the two the

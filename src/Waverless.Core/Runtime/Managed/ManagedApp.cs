@@ -97,7 +97,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             result = InvocationOutcome.OfException(environment, context, e, ct);
         }
 
-        await context.CloseAsync();
+        await context.CloseAsync(result.Status == InvocationStatus.Cancelled);
         if (leftBehind is not null)
         {
             _ = AbandonAsync(leftBehind, context, result.Status);
@@ -122,7 +122,15 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
     private static AppTraits TraitsOf(ManagedFunction[] functions)
     {
-        var traits = new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic);
+        var traits = new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic)
+        {
+            WithoutPayload =
+            [
+                .. functions
+                    .Where(function => function.IgnoresPayload)
+                    .Select(function => function.Address.Function),
+            ],
+        };
         if (Array.TrueForAll(functions, one => !one.ReadsQuery && one.Needs.IsEmpty))
         {
             return traits;
@@ -201,7 +209,9 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         var count = Interlocked.Increment(ref _abandoned);
         try
         {
-            if (!await environment.Overdue.TryWaitForEndAsync(running))
+            // Callers can disconnect at any time, so a function is late only after its deadline.
+            var left = call.Deadline.Remaining(environment.Time);
+            if (!await environment.Overdue.TryWaitForEndAsync(running, left))
             {
                 environment.Log.FunctionAbandoned(call.Address, call.Id, status, count);
             }

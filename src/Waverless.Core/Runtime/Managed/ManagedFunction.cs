@@ -18,4 +18,8 @@ internal sealed record ManagedFunction(
     KeyPlaceholders Placeholders,
     bool ReadsQuery,
     RequestNeeds Needs
-);
+)
+{
+    /// <summary>Whether the signature shows that the function cannot read its payload.</summary>
+    public bool IgnoresPayload { get; init; }
+}

@@ -94,6 +94,25 @@ public sealed class DeadlineTests
     }
 
     [Fact]
+    public async Task A_function_whose_caller_has_left_is_reported_only_after_its_deadline()
+    {
+        using var caller = new CancellationTokenSource();
+        var release = new TaskCompletionSource();
+        await using var bench = await new ManagedBench()
+            .Add(() => release.Task, Limited)
+            .LoadAsync();
+        var pending = bench.InvokeAsync(ct: caller.Token).AsTask();
+        await caller.CancelAsync();
+        await pending;
+
+        bench.Time.Advance(timeout);
+        Assert.Empty(bench.Log.Entries);
+        bench.Time.Advance(OverdueRuns.GracePeriod);
+        await bench.Log.WaitForAsync(1401);
+        release.SetResult();
+    }
+
+    [Fact]
     public async Task A_caller_that_goes_away_ends_a_function_that_has_no_token()
     {
         using var caller = new CancellationTokenSource();

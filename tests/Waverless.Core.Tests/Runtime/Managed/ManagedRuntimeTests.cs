@@ -42,7 +42,13 @@ public sealed class ManagedRuntimeTests
         var package = ManagedApps.ToPackages(functions)[0];
         await using var app = await runtime.LoadAsync(new AppVersion(package, null), default);
 
-        Assert.Equal(new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic), app.Traits);
+        Assert.Equal(
+            new AppTraits(InstanceKind.Managed, false, CommitMode.Atomic),
+            app.Traits with
+            {
+                WithoutPayload = [],
+            }
+        );
         await app.WarmAsync(3, default);
         await app.DrainAsync(default);
     }

@@ -23,6 +23,7 @@ internal struct CallGate
     private const int CountUnit = 8;
 
     private int _state;
+    private bool _isCancelled;
     private Queue<TaskCompletionSource>? _waiting;
     private TaskCompletionSource? _drained;
 
@@ -143,7 +144,7 @@ internal struct CallGate
     {
         if (!TryBegin())
         {
-            throw Ended(function);
+            throw Rejection(function);
         }
     }
 
@@ -157,8 +158,13 @@ internal struct CallGate
     }
 
     /// <summary>Rejects new operations and waits for those in progress.</summary>
-    public ValueTask CloseAsync()
+    /// <param name="isCancelled">
+    /// Whether the invocation was cancelled. Operations then throw
+    /// <see cref="OperationCanceledException"/> instead of <see cref="InvalidOperationException"/>.
+    /// </param>
+    public ValueTask CloseAsync(bool isCancelled)
     {
+        _isCancelled = isCancelled;
         if (Interlocked.CompareExchange(ref _state, Closed, 0) == 0)
         {
             return ValueTask.CompletedTask;
@@ -171,6 +177,14 @@ internal struct CallGate
             : new ValueTask(_drained.Task);
     }
 
+    private readonly Exception Rejection(FunctionAddress function) =>
+        _isCancelled
+            ? new OperationCanceledException(
+                $"This invocation of '{function}' was cancelled by its caller or by a stopping node.",
+                new CancellationToken(canceled: true)
+            )
+            : Ended(function);
+
     private bool TryChange(int from, int to) =>
         Interlocked.CompareExchange(ref _state, to, from) == from;
 
@@ -181,7 +195,7 @@ internal struct CallGate
             var state = Volatile.Read(ref _state);
             if ((state & Closed) != 0)
             {
-                throw Ended(function);
+                throw Rejection(function);
             }
 
             if ((state & Busy) != 0)
@@ -218,7 +232,7 @@ internal struct CallGate
 
             while (_waiting.TryDequeue(out var late))
             {
-                late.SetException(Ended((FunctionAddress)late.Task.AsyncState!));
+                late.SetException(Rejection((FunctionAddress)late.Task.AsyncState!));
             }
 
             Interlocked.And(ref _state, ~Queued);

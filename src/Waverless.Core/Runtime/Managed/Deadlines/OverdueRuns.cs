@@ -57,11 +57,13 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
     /// <summary>
     /// Waits for a function to end, and returns whether it ended within <see cref="GracePeriod"/>.
     /// </summary>
-    public async ValueTask<bool> TryWaitForEndAsync(Task running)
+    /// <param name="running">Completes when the function has ended or failed.</param>
+    /// <param name="delay">Time until the grace period starts.</param>
+    public async ValueTask<bool> TryWaitForEndAsync(Task running, TimeSpan delay = default)
     {
         try
         {
-            await running.WithinAsync(GracePeriod, time);
+            await running.WithinAsync(delay + GracePeriod, time);
         }
         catch (Exception)
         {
