@@ -31,7 +31,7 @@ public sealed record RocksDbStorageOptions
     /// </summary>
     /// <value>
     /// Default: 64 MiB. With the default of <see cref="DiskReserveBytes"/>, a disk of less than 2 GiB
-    /// reduces the default to 1/128 of its size.
+    /// reduces the default to 1/256 of its size.
     /// </value>
     public long WriteBufferBytes { get; init; } = WriteBufferBytesDefault;
 

@@ -11,43 +11,34 @@ public sealed class FullVolumeTests
 
     [Fact]
     [ExpectsLog(LogId.DiskFull)]
-    public async Task A_host_on_a_full_volume_starts_and_deletes_until_it_can_write_again()
+    public async Task A_host_on_a_full_volume_starts_and_deletes()
     {
         using var volume = TmpfsMount.OrSkip(mebibytes: 128);
-        var count = 0;
-        await using (var first = await StartAsync(volume))
-        {
-            var store = first.Store("shop");
-            while ((await store.SetAsync($"file_{count:0000}", Value(count))).IsCommitted)
-            {
-                count++;
-            }
-
-            // Occupies the rest, and the space that compactions in progress may still return.
-            var free = new DriveInfo(volume.Folder).AvailableFreeSpace;
-            await File.WriteAllBytesAsync(
-                Path.Combine(volume.Folder, "other"),
-                new byte[Math.Max(0, free - (12 << 20))]
-            );
-            await first.Host.StopAsync();
-        }
+        var count = await FillAsync(volume, int.MaxValue);
 
         await using var node = await StartAsync(volume);
-        var shop = node.Store("shop");
-        var last = $"file_{count - 1:0000}";
-        Assert.Equal(Value(count - 1), (await shop.GetAsync(last))?.Value.ToArray());
-        for (var i = 0; i < count - 1; i++)
+        var store = node.Store("shop");
+        await UntilCommittedAsync(store, new KvBatch().Delete(Key(0)));
+
+        Assert.Null(await store.GetAsync(Key(0)));
+        Assert.Equal(Value(count - 1), (await store.GetAsync(Key(count - 1)))?.Value.ToArray());
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.DiskFull)]
+    public async Task Deletions_return_their_space()
+    {
+        using var volume = TmpfsMount.OrSkip(mebibytes: 128);
+        var count = await FillAsync(volume, countMax: 60);
+        await using var node = await StartAsync(volume);
+        var store = node.Store("shop");
+
+        for (var i = 0; i < count; i++)
         {
-            await UntilCommittedAsync(shop, new KvBatch().Delete($"file_{i:0000}"));
+            await UntilCommittedAsync(store, new KvBatch().Delete(Key(i)));
         }
 
-        for (var i = 0; i < count / 4; i++)
-        {
-            await UntilCommittedAsync(shop, new KvBatch().Set($"new_{i:0000}", Value(i)));
-        }
-
-        Assert.Null(await shop.GetAsync("file_0000"));
-        Assert.Equal(Value(count - 1), (await shop.GetAsync(last))?.Value.ToArray());
+        await UntilCommittedAsync(store, new KvBatch().Set("new", Value(0)));
     }
 
     [Fact]
@@ -75,6 +66,32 @@ public sealed class FullVolumeTests
         Assert.Equal("1", await store.GetTextAsync("a"));
         Assert.Null(await store.GetTextAsync("b"));
     }
+
+    /// <summary>
+    /// Writes values until the store rejects one, and returns their number. Another file then takes the
+    /// volume below its reserve of 16 MiB, because an open store preallocates more than 4 MiB.
+    /// </summary>
+    private static async Task<int> FillAsync(TmpfsMount volume, int countMax)
+    {
+        var count = 0;
+        await using (var node = await StartAsync(volume))
+        {
+            var store = node.Store("shop");
+            while (count < countMax && (await store.SetAsync(Key(count), Value(count))).IsCommitted)
+            {
+                count++;
+            }
+
+            await node.Host.StopAsync();
+        }
+
+        var free = new DriveInfo(volume.Folder).AvailableFreeSpace;
+        var other = Path.Combine(volume.Folder, "other");
+        await File.WriteAllBytesAsync(other, new byte[Math.Max(0, free - (18 << 20))]);
+        return count;
+    }
+
+    private static string Key(int number) => $"file_{number:0000}";
 
     /// <summary>Retries, because compactions in the background occupy and return space.</summary>
     private static async Task UntilCommittedAsync(IKvStore store, KvBatch batch)

@@ -38,7 +38,7 @@ internal static class DiskSpace
         options.WriteBufferBytes == RocksDbStorageOptions.WriteBufferBytesDefault
         && options.DiskReserveBytes is null
         && TotalBytes(options.Folder) is > 0 and < SmallDiskBytes and var total
-            ? Math.Max(total / 128, 1 << 20)
+            ? Math.Max(total / 256, 256 << 10)
             : options.WriteBufferBytes;
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Native;
 
@@ -116,9 +117,26 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
     {
         lock (_lock)
         {
-            var range = _isStopped ? null : _deleted;
-            (_deleted, _running) = (null, range is null ? null : _running);
+            if (_isStopped || _deleted is not { } range || HasBacklog())
+            {
+                _running = null;
+                return null;
+            }
+
+            _deleted = null;
             return range;
         }
     }
+
+    /// <summary>
+    /// Returns whether RocksDB is behind with its own compactions. Another one would wait for them,
+    /// which never ends if the disk has no room for them.
+    /// </summary>
+    private bool HasBacklog() =>
+        int.TryParse(
+            database.Property("rocksdb.num-files-at-level0"),
+            CultureInfo.InvariantCulture,
+            out var files
+        )
+        && files >= RocksOptions.SlowdownFiles - 3;
 }

@@ -78,6 +78,12 @@ internal static unsafe partial class RocksDbNative
     public static partial void rocksdb_options_set_max_compaction_bytes(nint options, ulong bytes);
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_level0_slowdown_writes_trigger(
+        nint options,
+        int files
+    );
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_delete_file_in_range(
         nint database,
         byte* from,

@@ -3,6 +3,9 @@ namespace Waverless.Storage.Native;
 /// <summary>Creates the native options of a database.</summary>
 internal static class RocksOptions
 {
+    /// <summary>Lowest number of uncompacted table files at which RocksDB delays writes.</summary>
+    public const int SlowdownFiles = 10;
+
     private const int BinarySearchAndHash = 1;
     private const int Uncompressed = 0;
     private const int Lz4 = 4;
@@ -49,6 +52,12 @@ internal static class RocksOptions
             RocksDbNative.rocksdb_options_set_target_file_size_base(options, table);
             RocksDbNative.rocksdb_options_set_max_bytes_for_level_base(options, 4 * table);
             RocksDbNative.rocksdb_options_set_max_compaction_bytes(options, 4 * table);
+
+            // One compaction rewrites all new files, so their number must stay low.
+            RocksDbNative.rocksdb_options_set_level0_slowdown_writes_trigger(
+                options,
+                SlowdownFiles
+            );
         }
 
         // Without this option, blocks of deleted files fill the cache even if the store is small.
