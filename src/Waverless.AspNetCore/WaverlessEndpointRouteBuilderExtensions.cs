@@ -33,9 +33,8 @@ public static class WaverlessEndpointRouteBuilderExtensions
     /// Sets options. It runs after the host's configuration was applied.
     /// </param>
     /// <returns>
-    /// A builder for conventions that apply to all these routes, such as
-    /// <c>RequireAuthorization</c>. Such policies do not apply to health checks, nor to management
-    /// and metrics requests with an API key.
+    /// A builder for conventions that apply to all these routes except the health checks.
+    /// Authorization policies do not apply to management and metrics requests with an API key.
     /// </returns>
     /// <exception cref="InvalidOperationException"><c>AddWaverless</c> was not called.</exception>
     public static IEndpointConventionBuilder MapWaverless(
@@ -54,12 +53,11 @@ public static class WaverlessEndpointRouteBuilderExtensions
             );
         }
 
-        EndpointJson.Share(services);
-        HostResult.Share(services);
         NodeUrls.Apply(services);
         NodeStartupLog.Register(services);
         HostTelemetry.Start(services, ServerSpans.Add);
         var options = HttpSettings.Read(services, configure);
+        WebServices.Share(services, options);
         var routes = endpoints.MapGroup("");
         var node = new NodeAccess(services);
         FunctionRoutes.Map(routes, node, options);
@@ -80,7 +78,8 @@ public static class WaverlessEndpointRouteBuilderExtensions
 
         if (options.MapHealth)
         {
-            HealthRoutes.Map(routes, options);
+            // Outside the group, so that its conventions, such as rate limits, cannot fail a probe.
+            HealthRoutes.Map(endpoints, options);
         }
 
         return routes;

@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Waverless.Apps;
 
 namespace Waverless.AspNetCore;
@@ -18,6 +20,14 @@ public sealed class WaverlessHttpOptions
     /// </summary>
     /// <value>Default: false.</value>
     public bool OwnsRoot { get; set; }
+
+    /// <summary>
+    /// Whether the parameters of .NET functions are bound exactly as in a minimal API. If false, a single
+    /// simple parameter can also receive the body, and JSON is accepted under any media type and as the
+    /// query string. Use the same value on all hosts of a cluster.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool StrictBinding { get; set; }
 
     /// <summary>
     /// API keys that grant all permissions. Clients send a key as <c>Authorization: Bearer KEY</c>
@@ -137,4 +147,34 @@ public sealed class WaverlessHttpOptions
     /// <summary>Limits for the package of each uploaded app.</summary>
     /// <value>Default: <see cref="Hosting.WaverlessOptions.Packages"/>, the node's setting.</value>
     public PackageLimits Packages { get; set; } = PackageLimits.Default;
+
+    internal List<(
+        FunctionAddress Function,
+        Action<IEndpointConventionBuilder> Configure
+    )> Conventions { get; } = [];
+
+    internal Func<HttpContext, string?>? TenantOf { get; private set; }
+
+    /// <summary>
+    /// Adds conventions to the endpoints of one .NET function, such as <c>AddEndpointFilter</c> or
+    /// <c>RequireRateLimiting</c>.
+    /// </summary>
+    /// <param name="function">Address of the function, as <c>app/function</c>.</param>
+    /// <param name="configure">Called for each HTTP trigger of the function.</param>
+    /// <exception cref="FormatException">The address does not have the form <c>app/function</c>.</exception>
+    public void ConfigureEndpoint(string function, Action<IEndpointConventionBuilder> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        Conventions.Add((FunctionAddress.Parse(function), configure));
+    }
+
+    /// <summary>
+    /// Separates the idempotency keys and jobs of tenants whose users can have the same issuer and subject.
+    /// </summary>
+    /// <param name="tenantOf">Returns the tenant of a request, or null if it has none.</param>
+    public void SeparateTenants(Func<HttpContext, string?> tenantOf)
+    {
+        ArgumentNullException.ThrowIfNull(tenantOf);
+        TenantOf = tenantOf;
+    }
 }

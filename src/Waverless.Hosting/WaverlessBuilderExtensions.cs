@@ -77,7 +77,10 @@ public static class WaverlessBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.TryAddScoped(services => new FunctionCaller(
             services.GetRequiredService<IFunctionInvoker>()
-        ));
+        )
+        {
+            Scope = services,
+        });
         builder.Services.TryAddScoped(services =>
             create(services.GetRequiredService<FunctionCaller>())
         );

@@ -84,7 +84,7 @@ public static class WaverlessServiceCollectionExtensions
     /// uses reflection, because a direct reference to Waverless.AspNetCore would be circular.
     /// </summary>
     private static void AddWeb(IServiceCollection services) =>
-        Type.GetType("Waverless.AspNetCore.Functions.AccessResponse, Waverless.AspNetCore")
+        Type.GetType("Waverless.AspNetCore.WebServices, Waverless.AspNetCore")
             ?.GetMethod("Register")
             ?.Invoke(null, [services]);
 

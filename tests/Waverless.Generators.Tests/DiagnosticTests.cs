@@ -48,7 +48,7 @@ public sealed class DiagnosticTests
             { "WVL013", "[Function] public void F(KvKey key) { }", "[KvTrigger]" },
             { "WVL013", "[KvTrigger(\"k\")] public void F(Order order) { }", "GetJsonAsync" },
             { "WVL014", "[Function] public Random F() => null!;", "typeof(Random)" },
-            { "WVL014", "[Function] public IAsyncEnumerable<int> F() => null!;", "expected void" },
+            { "WVL014", "[Function] public IAsyncEnumerable<int> F() => null!;", "typeof(int)" },
             { "WVL014", "[Function] public Task<Task> F() => null!;", "expected void" },
             { "WVL020", "[HttpTrigger(\"x/{a\")] public void F() { }", "without a '}'" },
             { "WVL020", "[HttpTrigger(\"/{a}\")] public void F(int a) { }", "begins with" },

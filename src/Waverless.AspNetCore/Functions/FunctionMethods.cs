@@ -1,7 +1,9 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Metadata;
 using Waverless.Apps;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
 
 namespace Waverless.AspNetCore.Functions;
@@ -50,18 +52,28 @@ internal static class FunctionMethods
         );
     }
 
-    /// <summary>
-    /// Rejects a request because none of the function routes that match its path allows its HTTP
-    /// method.
-    /// </summary>
+    /// <summary>Rejects a request that none of the endpoints on its path has accepted.</summary>
     /// <param name="context">The request.</param>
     /// <param name="routes">Routes that match the path of the request.</param>
     public static Task RejectAsync(HttpContext context, IReadOnlyCollection<OwnRoute> routes) =>
-        RejectAsync(
-            context,
-            $"'{routes.First().Path}'",
-            [.. routes.Select(route => route.Trigger)]
-        );
+        routes.FirstOrDefault(route => route.Methods.Contains(context.Request.Method))
+            is { } refused
+            ? RejectAsync(context, refused)
+            : RejectAsync(
+                context,
+                $"'{routes.First().Path}'",
+                [.. routes.Select(route => route.Trigger)]
+            );
+
+    /// <summary>Rejects a request whose media type or host name does not match its endpoint.</summary>
+    public static Task RejectAsync(HttpContext context, OwnRoute route) =>
+        route.Metadata.OfType<IAcceptsMetadata>().Any()
+            ? RequestChecks.RejectMediaTypeAsync(context, route)
+            : FunctionResponder.RejectAsync(
+                context,
+                StatusTable.NotFound,
+                $"The endpoint of '{route.Function}' does not match the request."
+            );
 
     private static Task RejectAsync(
         HttpContext context,

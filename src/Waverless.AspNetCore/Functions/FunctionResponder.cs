@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Waverless.AspNetCore.Problems;
 using Waverless.Invocations;
 
@@ -89,8 +90,13 @@ internal static class FunctionResponder
             return Task.CompletedTask;
         }
 
+        // Kestrel flushes at the end of the response. Middleware that has replaced the body may not.
+        var isKestrel = ReferenceEquals(
+            context.Features.Get<IHttpResponseBodyFeature>(),
+            context.Features
+        );
         var starting = response.StartAsync(context.RequestAborted);
-        if (!starting.IsCompletedSuccessfully || body.Length > UnflushedBytesMax)
+        if (!isKestrel || !starting.IsCompletedSuccessfully || body.Length > UnflushedBytesMax)
         {
             return FlushAsync(starting, response, body);
         }

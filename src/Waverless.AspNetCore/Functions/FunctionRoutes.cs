@@ -1,10 +1,12 @@
-using System.Collections.Frozen;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Direct;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -14,7 +16,8 @@ internal static class FunctionRoutes
     public const string App = "app";
     public const string Function = "function";
     public const string Rest = "rest";
-    private const string NamePrefix = "Waverless: /{" + App + "}";
+    public const string Pattern = "/{" + App + "}/{" + Function + "}";
+    private const string NamePrefix = "Waverless: ";
 
     public static void Map(
         IEndpointRouteBuilder routes,
@@ -22,13 +25,13 @@ internal static class FunctionRoutes
         WaverlessHttpOptions options
     )
     {
-        var own = OwnRoutes.Find(routes.ServiceProvider);
-        var restricted = own.Where(route => !route.Access.IsDefault)
-            .Select(route => route.Function);
+        var own = OwnRoutes.Find(routes.ServiceProvider, options);
+        own.ForEach(BindingRules.Check);
+        var callers = new CallerIdentity(routes.ServiceProvider, options);
         var endpoint = new FunctionEndpoint(
             node,
             new DirectCalls(node, options.DirectSilenceMax),
-            restricted.ToFrozenSet(),
+            new FunctionCalls(node, callers, routes.ServiceProvider.GetService<CarriedServices>()),
             own
         );
         var known = new RouteValueDictionary();
@@ -44,19 +47,41 @@ internal static class FunctionRoutes
         }
 
         var segmented = new RouteValueDictionary { [Rest] = new RouteSegmentConstraint(node) };
-        Map(routes, $"/{{{App}}}/{{{Function}}}", known, endpoint, details);
-        Map(routes, $"/{{{App}}}", known, endpoint, details);
-        Map(routes, $"/{{{App}}}/{{{Function}}}/{{**{Rest}}}", segmented, endpoint, details);
-        OwnRoutes.Map(routes, own, endpoint, details);
-        new JobStatusRoute(node).Map(routes, details);
+        MapShared(Pattern, known);
+        MapShared($"/{{{App}}}", known);
+        MapShared($"{Pattern}/{{**{Rest}}}", segmented);
+        OwnRoutes.Map(routes, own, endpoint, details, options);
+        new JobStatusRoute(node, callers, own).Map(routes, details);
         if (options.OwnsRoot)
         {
             routes
                 .Map(RoutePatternFactory.Parse("/{**path}"), NotFoundAsync)
                 .WithOrder(int.MaxValue)
-                .WithDisplayName("Waverless: nothing");
+                .WithDisplayName(NameOf("nothing"))
+                .WithMetadata(new SharedRoute(node, segments: 1));
+        }
+
+        void MapShared(string text, RouteValueDictionary constraints)
+        {
+            var pattern = RoutePatternFactory.Parse(
+                text,
+                defaults: null,
+                parameterPolicies: constraints
+            );
+            routes
+                .Map(pattern, endpoint.InvokeAsync)
+                .WithDisplayName(NameOf(text))
+                .WithMetadata(details, new SharedRoute(node, pattern.PathSegments.Count));
         }
     }
+
+    /// <summary>Returns the display name of an endpoint.</summary>
+    public static string NameOf(string route) => NamePrefix + route;
+
+    /// <summary>Returns whether an endpoint serves functions, jobs or the health report.</summary>
+    public static bool IsOwn(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<OwnRoute>() is not null
+        || endpoint.DisplayName?.StartsWith(NamePrefix, StringComparison.Ordinal) == true;
 
     /// <summary>
     /// Returns the path of the function that was requested. Null if the request did not address a
@@ -70,7 +95,7 @@ internal static class FunctionRoutes
         }
 
         var name = context.GetEndpoint()?.DisplayName;
-        if (name?.StartsWith(NamePrefix, StringComparison.Ordinal) != true)
+        if (name?.StartsWith(NamePrefix + "/{" + App + "}", StringComparison.Ordinal) != true)
         {
             return null;
         }
@@ -78,21 +103,6 @@ internal static class FunctionRoutes
         var values = context.Request.RouteValues;
         return values[Function] is { } function ? $"/{values[App]}/{function}" : $"/{values[App]}";
     }
-
-    private static void Map(
-        IEndpointRouteBuilder routes,
-        string pattern,
-        RouteValueDictionary constraints,
-        FunctionEndpoint endpoint,
-        FailureDetails details
-    ) =>
-        routes
-            .Map(
-                RoutePatternFactory.Parse(pattern, defaults: null, parameterPolicies: constraints),
-                endpoint.InvokeAsync
-            )
-            .WithDisplayName($"Waverless: {pattern}")
-            .WithMetadata(details);
 
     private static Task NotFoundAsync(HttpContext context) =>
         ProblemWriter.WriteAsync(

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Views;
@@ -13,7 +14,15 @@ namespace Waverless.AspNetCore.Functions;
 /// HTTP route for reading and cancelling jobs. Job ids cannot be guessed. If a signed-in user's
 /// request created a job, other users cannot see that job.
 /// </summary>
-internal sealed class JobStatusRoute(NodeAccess node)
+/// <remarks>
+/// The route applies the host's policies itself, because the scheme with which the owner has signed in is
+/// known only after the job was read.
+/// </remarks>
+internal sealed class JobStatusRoute(
+    NodeAccess node,
+    CallerIdentity callers,
+    IReadOnlyList<OwnRoute> own
+)
 {
     private const string Path = "/_waverless/jobs/";
     private static readonly string[] Get = [HttpMethods.Get];
@@ -28,11 +37,11 @@ internal sealed class JobStatusRoute(NodeAccess node)
         routes
             .MapMethods(Path + "{id}", Get, StoreFailures.HandleErrors(ReadAsync))
             .WithDisplayName("Waverless: status of a job")
-            .WithMetadata(details);
+            .WithMetadata(details, SignIn.ApiKeyMetadata);
         routes
             .MapMethods(Path + "{id}", Delete, StoreFailures.HandleErrors(CancelAsync))
             .WithDisplayName("Waverless: cancel a job")
-            .WithMetadata(details);
+            .WithMetadata(details, SignIn.ApiKeyMetadata);
     }
 
     private async Task ReadAsync(HttpContext context)
@@ -63,7 +72,23 @@ internal sealed class JobStatusRoute(NodeAccess node)
     {
         var id = (string)context.Request.RouteValues["id"]!;
         var job = await node.Jobs.FindAsync(id, context.RequestAborted);
-        if (job is not null && (job.User is null || job.User == context.User.Identity?.Name))
+        var byDefault = context.User;
+        if (
+            job?.User is { } user
+            && await SignInAsForFunctionAsync(context, job)
+            && callers.Owns(context, user)
+        )
+        {
+            return job;
+        }
+
+        context.User = byDefault;
+        if (await SignIn.TryRejectAsync(context))
+        {
+            return null;
+        }
+
+        if (job is not null && (job.User is null || callers.Owns(context, job.User)))
         {
             return job;
         }
@@ -71,6 +96,15 @@ internal sealed class JobStatusRoute(NodeAccess node)
         await ViewResponses.RejectAsync(context, JobResponses.Missing(id));
         return null;
     }
+
+    /// <summary>
+    /// Signs the caller in with the schemes of the job's function. Returns whether the caller satisfies the
+    /// policy of that function, and false if it has none.
+    /// </summary>
+    private ValueTask<bool> SignInAsForFunctionAsync(HttpContext context, Job job) =>
+        own.FirstOrDefault(route => route.Function == job.Function) is { } route
+            ? SignIn.SatisfiesAsync(context, new EndpointMetadataCollection(route.Metadata))
+            : ValueTask.FromResult(false);
 
     private static async Task WriteAsync(HttpContext context, Job job)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Metadata;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Invocations;
@@ -28,6 +29,11 @@ internal readonly struct RequestBody
     /// </summary>
     public const int BufferedBytesMax = 64 << 10;
 
+    /// <summary>
+    /// Default of Kestrel's and IIS's limit for bodies, which the limit of a function replaces.
+    /// </summary>
+    private const long ServerBytesMaxDefault = 30_000_000;
+
     private readonly PipeReader? _reader;
     private readonly SequencePosition _end;
 
@@ -51,7 +57,7 @@ internal readonly struct RequestBody
     {
         var request = context.Request;
         var length = request.ContentLength;
-        if (length == 0 || (length is null && !CanHaveBody(context)))
+        if (!HasBody(context))
         {
             return new RequestBody(
                 Payload.From(default(ReadOnlyMemory<byte>), request.ContentType)
@@ -60,14 +66,18 @@ internal readonly struct RequestBody
 
         if (CompressedBody.Open(request) is { } unpacked)
         {
-            LiftServerLimit(context);
+            LiftDefaultLimit(context);
             return new RequestBody(Payload.From(unpacked, request.ContentType));
         }
 
         if (length is null or > BufferedBytesMax)
         {
-            LiftServerLimit(context);
-            return new RequestBody(Payload.From(request.BodyReader, request.ContentType));
+            LiftDefaultLimit(context);
+            var stream =
+                length is null && HostLimitOf(context) is { } limit
+                    ? new LimitedBody(request.BodyReader, limit)
+                    : request.BodyReader;
+            return new RequestBody(Payload.From(stream, request.ContentType));
         }
 
         var reader = request.BodyReader;
@@ -156,13 +166,18 @@ internal readonly struct RequestBody
     }
 
     /// <summary>
-    /// Rejects a request whose Content-Length exceeds the function's limit. Returns null if it does
-    /// not.
+    /// Rejects a request whose Content-Length exceeds the limit of the function or of the host.
+    /// Returns null if it does not.
     /// </summary>
     public static Task? RejectTooLarge(HttpContext context, DeployedFunction function)
     {
-        var (length, limit) = (context.Request.ContentLength, function.Manifest.Limits.Body);
-        if (length is null || length <= limit)
+        if (context.Request.ContentLength is not (> 0 and var length))
+        {
+            return null;
+        }
+
+        var limit = Math.Min(function.Manifest.Limits.Body, HostLimitOf(context) ?? long.MaxValue);
+        if (length <= limit)
         {
             return null;
         }
@@ -181,6 +196,24 @@ internal readonly struct RequestBody
     /// </summary>
     public void Release() => _reader?.AdvanceTo(_end);
 
-    private static bool CanHaveBody(HttpContext context) =>
-        context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;
+    public static bool HasBody(HttpContext context) =>
+        context.Request.ContentLength is { } length
+            ? length > 0
+            : context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;
+
+    /// <summary>
+    /// Returns the limit that the host has set for the server or the endpoint. Null if none.
+    /// </summary>
+    public static long? HostLimitOf(HttpContext context) =>
+        context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is { } own
+            ? own.MaxRequestBodySize
+        : context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize
+            is < ServerBytesMaxDefault
+                and var lower
+            ? lower
+        : null;
+
+    /// <summary>Removes the web server's size limit, unless the host has set that limit.</summary>
+    public static void LiftDefaultLimit(HttpContext context) =>
+        SetServerLimit(context, HostLimitOf(context));
 }

@@ -26,6 +26,11 @@ internal static class StatusTable
         "encoding_unknown",
         "The content encoding is not supported"
     );
+    public static readonly ProblemKind MediaTypeUnsupported = new(
+        415,
+        "media_type_unsupported",
+        "The media type is not supported"
+    );
     public static readonly ProblemKind QueueFull = new(
         429,
         "queue_full",

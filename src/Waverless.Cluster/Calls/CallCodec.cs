@@ -31,7 +31,7 @@ internal static class CallCodec
                 Flags = trace.Flags,
             },
         };
-        if (trace.State is { } state)
+        if ((trace with { Carried = request.Carried }).Text is { } state)
         {
             wire.Trace.State = state;
         }
@@ -49,6 +49,11 @@ internal static class CallCodec
         if (request.Principal is { } principal)
         {
             wire.Principal = principal;
+        }
+
+        if (request.FormerPrincipal is { } former)
+        {
+            wire.FormerPrincipal = former;
         }
 
         if (request.Payload.ContentType is { } type)
@@ -104,6 +109,8 @@ internal static class CallCodec
             PartitionKey = wire.HasPartitionKey ? wire.PartitionKey : null,
             IdempotencyKey = wire.HasIdempotencyKey ? wire.IdempotencyKey : null,
             Principal = wire.HasPrincipal ? wire.Principal : null,
+            FormerPrincipal = wire.HasFormerPrincipal ? wire.FormerPrincipal : null,
+            Carried = TraceOf(wire).Carried,
             Hops = (int)Math.Min(wire.Hops, int.MaxValue),
             Trace = TraceOf(wire).ToContext(),
             Exchange = exchange,
@@ -122,7 +129,7 @@ internal static class CallCodec
         wire.Trace is { } trace
             ? new TraceRef(trace.High, trace.Low, trace.Span, (byte)trace.Flags)
             {
-                State = trace.HasState ? trace.State : null,
+                Text = trace.HasState ? trace.State : null,
             }
             : default;
 

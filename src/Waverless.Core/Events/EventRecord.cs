@@ -96,7 +96,7 @@ public sealed record EventRecord
     public ImmutableArray<EventError> Errors { get; init; } = [];
 
     private byte VersionNeeded =>
-        Trace.State is not null ? VersionWithTraceState
+        Trace.Text is not null ? VersionWithTraceState
         : Flags != EventFlags.None || !Errors.IsEmpty ? VersionWithErrors
         : Version;
 
@@ -115,7 +115,7 @@ public sealed record EventRecord
             }
 
             bytes += VersionNeeded > Version ? EventErrors.Bytes(Errors) : 0;
-            return Trace.State is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
+            return Trace.Text is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
         }
     }
 
@@ -155,7 +155,7 @@ public sealed record EventRecord
             rest = rest[EventErrors.Bytes(Errors)..];
         }
 
-        if (Trace.State is { } state)
+        if (Trace.Text is { } state)
         {
             AppendText(ref rest, state);
         }
@@ -234,7 +234,7 @@ public sealed record EventRecord
             Kind = (EventKind)encoded[1],
             Attempt = BinaryPrimitives.ReadInt32LittleEndian(encoded[4..]),
             Cascade = ReadCascade(encoded),
-            Trace = ReadTrace(encoded) with { State = TextOf(traceState) },
+            Trace = ReadTrace(encoded) with { Text = TextOf(traceState) },
             CreatedMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[56..]),
             KeyRevision = BinaryPrimitives.ReadUInt64LittleEndian(encoded[64..]),
             Key = key.ToArray(),

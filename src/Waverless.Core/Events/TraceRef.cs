@@ -17,15 +17,46 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
     /// </summary>
     internal const int StateCharsMax = 512;
 
+    private const char Separator = '\n';
+
     /// <summary>
     /// Vendor-specific trace data from the <c>tracestate</c> header. Null if there is none or if it
     /// is longer than 512 characters.
     /// </summary>
     public string? State
     {
-        get;
-        init => field = value is { Length: > 0 and <= StateCharsMax } ? value : null;
+        get =>
+            Text?.IndexOf(Separator, StringComparison.Ordinal) is >= 0 and var end
+                ? (end == 0 ? null : Text[..end])
+                : Text;
+        init =>
+            Text = Join(
+                value is { Length: > 0 and <= StateCharsMax }
+                && !value.Contains(Separator, StringComparison.Ordinal)
+                    ? value
+                    : null,
+                Carried
+            );
     }
+
+    /// <summary>
+    /// Values of scoped services that travel with the trace, but are not exported with it. Null if there are
+    /// none.
+    /// </summary>
+    internal string? Carried
+    {
+        get =>
+            Text?.IndexOf(Separator, StringComparison.Ordinal) is >= 0 and var end
+                ? Text[(end + 1)..]
+                : null;
+        init => Text = Join(State, value);
+    }
+
+    /// <summary>
+    /// <see cref="State"/> and <see cref="Carried"/> as they are stored and sent to other nodes. An HTTP
+    /// header cannot contain the line feed between them, so callers cannot supply carried values.
+    /// </summary>
+    internal string? Text { get; init; }
 
     /// <summary>Whether the event has a trace context.</summary>
     public bool IsPresent => (TraceHigh | TraceLow) != 0;
@@ -79,4 +110,7 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
             isRemote: true
         );
     }
+
+    private static string? Join(string? state, string? carried) =>
+        carried is null ? state : $"{state}{Separator}{carried}";
 }

@@ -29,4 +29,10 @@ public sealed class HttpTriggerAttribute : Attribute
     /// Route of the requests. Null for requests to <c>/{app}/{function}</c>.
     /// </summary>
     public string? Route { get; }
+
+    /// <summary>
+    /// Whether callers can turn a request into a job with the header <c>Prefer: respond-async</c>.
+    /// </summary>
+    /// <value>Default: true.</value>
+    public bool RespondAsync { get; set; } = true;
 }

@@ -80,6 +80,15 @@ public sealed class Invocation
     /// <summary>Trace that the invocation continues.</summary>
     public TraceRef Trace { get; init; }
 
+    /// <summary>
+    /// Values of the caller's scoped services. Null if there are none. A batch and a workflow have none,
+    /// because their events can come from different callers.
+    /// </summary>
+    internal string? Carried =>
+        Trace.Carried is { } values && Function is { Batch: null, IsWorkflow: false }
+            ? values
+            : null;
+
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }
 
@@ -99,6 +108,11 @@ public sealed class Invocation
     /// Call that started the invocation. Null if an event or another function started it.
     /// </summary>
     internal InvocationRequest? Request { get; init; }
+
+    /// <summary>
+    /// Whether the function may run again after a conflict. False after it has used its caller's connection.
+    /// </summary>
+    internal bool CanRunAgain { get; set; } = true;
 
     /// <summary>HTTP request to which the app responds itself. Null if there is none.</summary>
     internal IHttpExchange? Exchange => Request?.Exchange;

@@ -7,6 +7,8 @@ namespace Waverless.Invocations;
 /// <summary>A call of a function by host code or by an HTTP request.</summary>
 public sealed class InvocationRequest
 {
+    private readonly RareParts? _rare;
+
     /// <summary>Creates a call.</summary>
     /// <param name="function">Address of the function.</param>
     /// <param name="payload">Payload of the call.</param>
@@ -83,10 +85,14 @@ public sealed class InvocationRequest
     }
 
     /// <summary>
-    /// Name of the user who sent the HTTP request. Set only for calls that become a job. Null if
+    /// Identifies the user who sent the HTTP request. Set only for calls that become a job. Null if
     /// there is no user.
     /// </summary>
-    internal string? JobUser { get; init; }
+    internal string? JobUser
+    {
+        get => _rare?.JobUser;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { JobUser = value };
+    }
 
     /// <summary>
     /// The function, if the caller has already found it in the catalog. Otherwise null.
@@ -112,6 +118,32 @@ public sealed class InvocationRequest
     /// </summary>
     internal RequestValues? Values { get; init; }
 
+    /// <summary>
+    /// Receives a streamed response. Null if the response must be complete before it is sent.
+    /// </summary>
+    internal IResponseSink? Sink
+    {
+        get => _rare?.Sink;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { Sink = value };
+    }
+
+    /// <summary>
+    /// The value of <see cref="Principal"/> that earlier releases used for the same HTTP caller. Null if
+    /// the value was the same.
+    /// </summary>
+    internal string? FormerPrincipal
+    {
+        get => _rare?.FormerPrincipal;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { FormerPrincipal = value };
+    }
+
+    /// <summary>Values of the caller's scoped services. Null if there are none.</summary>
+    internal string? Carried
+    {
+        get => _rare?.Carried;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { Carried = value };
+    }
+
     /// <summary>Number of times the call was forwarded between nodes.</summary>
     internal int Hops { get; init; }
 
@@ -130,4 +162,14 @@ public sealed class InvocationRequest
     /// <summary>Trace that the call continues.</summary>
     /// <value>Default: the trace of the current activity.</value>
     public ActivityContext? Trace { get; init; }
+
+    /// <summary>
+    /// Parts that most calls lack. They share one field, so that those calls allocate less.
+    /// </summary>
+    private sealed record RareParts(
+        string? JobUser = null,
+        string? FormerPrincipal = null,
+        string? Carried = null,
+        IResponseSink? Sink = null
+    );
 }

@@ -66,7 +66,7 @@ public sealed record Job
     public DateTimeOffset? EndedAt { get; init; }
 
     /// <summary>
-    /// Name of the user whose HTTP request created the job. Only this user can read the job over
+    /// Identifies the user whose HTTP request created the job. Only this user can read the job over
     /// HTTP. Null if the job was not created by a user's request.
     /// </summary>
     internal string? User { get; init; }

@@ -53,6 +53,22 @@ internal sealed class JobQueue(CommitPipeline commits)
         return await FindAsync(home, once, message, ct);
     }
 
+    /// <summary>
+    /// Returns the job that was enqueued with the principal and the idempotency key of a message. The result
+    /// is not committed if there is no such job, or if that job has another payload.
+    /// </summary>
+    public ValueTask<QueuedJob> FindAsync(Message message, CancellationToken ct) =>
+        FindAsync(
+            message.Home!.Value,
+            IdempotencyScope.OfMessage(
+                message.Principal!,
+                message.Target,
+                message.Options.IdempotencyKey!
+            ),
+            message,
+            ct
+        );
+
     /// <summary>Returns the earlier job with the same idempotency key.</summary>
     private async ValueTask<QueuedJob> FindAsync(
         PartitionId home,

@@ -53,6 +53,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// </summary>
     internal ImmutableArray<string> QueryReaders { get; init; } = [];
 
+    /// <summary>Names of the functions that read their payload while it arrives.</summary>
+    internal ImmutableArray<string> StreamReaders { get; init; } = [];
+
     /// <summary>
     /// For each function name, the request headers that the function reads and whether it reads the user.
     /// Functions that read neither are omitted.

@@ -75,6 +75,7 @@ public sealed partial class FunctionContext
             }
 
             var fresh = _environment.Scopes.CreateScope();
+            _environment.Carried?.Write(fresh.ServiceProvider, _call.Carried);
             if (_environment.HasClients)
             {
                 fresh.ServiceProvider.GetRequiredService<FunctionCaller>().Context = this;
@@ -126,6 +127,7 @@ public sealed partial class FunctionContext
         CancellationToken ct
     )
     {
+        DemandCarriedUnchanged();
         using var linked = ct.CanBeCanceled
             ? CancellationTokenSource.CreateLinkedTokenSource(ct, CancellationToken)
             : null;
@@ -201,6 +203,25 @@ public sealed partial class FunctionContext
 
         _scope.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>
+    /// Throws if the function has replaced a carried value, because its receivers would get the old value.
+    /// </summary>
+    private void DemandCarriedUnchanged()
+    {
+        if (
+            _environment.Carried is { } carried
+            && !_isReleased
+            && _scope is { } scope
+            && carried.FindChanged(scope.ServiceProvider, _call.Carried) is { } name
+        )
+        {
+            throw new InvalidOperationException(
+                $"'{Address}' has changed the value '{name}' of CarryScoped(), but its calls, messages and "
+                    + "writes carry the value that it received. Pass the new value in the payload."
+            );
+        }
     }
 
     private static ITransactionScope TransactionsOf(IServiceScope scope) =>

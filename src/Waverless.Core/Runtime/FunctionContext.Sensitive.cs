@@ -15,15 +15,16 @@ public sealed partial class FunctionContext
         AddSensitive(SensitiveContract.Of(type).AsPayload);
 
     /// <summary>Declares the sensitive fields of a response that contains a value as JSON.</summary>
-    internal InvocationResult Protect<T>(in InvocationResult result, T value, JsonTypeInfo type)
+    internal InvocationResult Protect<T>(in InvocationResult result, T value, JsonTypeInfo type) =>
+        Protect(result, SensitiveNamesOf(value, type));
+
+    /// <summary>Returns the sensitive fields of a value in a response.</summary>
+    internal static ImmutableArray<string> SensitiveNamesOf<T>(T value, JsonTypeInfo type)
     {
         var contract = SensitiveContract.Of(type);
-        return Protect(
-            result,
-            contract.IsOpen && value is not null
-                ? SensitiveContract.OfResponse(value, type)
-                : contract.AsResponse
-        );
+        return contract.IsOpen && value is not null
+            ? SensitiveContract.OfResponse(value, type)
+            : contract.AsResponse;
     }
 
     /// <summary>Declares the sensitive fields of a response.</summary>

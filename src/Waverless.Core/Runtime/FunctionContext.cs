@@ -240,6 +240,7 @@ public sealed partial class FunctionContext
     public async ValueTask<CommitResult> CommitAsync(KvBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
+        DemandCarriedUnchanged();
         await EnterGateAsync();
         try
         {
@@ -456,6 +457,7 @@ public sealed partial class FunctionContext
     {
         try
         {
+            DemandCarriedUnchanged();
             var result = await _host.CommitAsync(batch, WaitToken);
             if (!result.IsCommitted)
             {

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -73,7 +72,7 @@ public static class FunctionContextAnswerExtensions
         ArgumentNullException.ThrowIfNull(context);
         var result = InvocationResult.Completed(
             JsonSerializer.SerializeToUtf8Bytes(value, type),
-            context.ContentType ?? WebJson.MediaType
+            context.ContentType ?? context.JsonMediaType
         );
         return context.Protect(result, value, type);
     }
@@ -141,26 +140,22 @@ public static class FunctionContextAnswerExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(result);
-        return context.HostResults.Run is { } run
-            ? ProtectAsync(
-                context,
-                result,
-                run(context.Services, result, context.CancellationToken)
-            )
+        return context.HostResults.Framework is { } framework
+            ? RunAsync(context, framework, result)
             : throw new InvalidOperationException(
                 $"'{context.Address}' returned an IResult, but the host has not called "
                     + $"MapWaverless(); expected a {nameof(FunctionResponse)}."
             );
     }
 
-    private static async ValueTask<InvocationResult> ProtectAsync(
+    private static async ValueTask<InvocationResult> RunAsync(
         FunctionContext context,
-        object result,
-        ValueTask<InvocationResult> running
+        IWebFramework framework,
+        object result
     )
     {
-        var response = await running;
-        var (value, isJson) = context.HostResults.ContentOf?.Invoke(result) ?? (result, false);
+        var response = await framework.RunAsync(context, result);
+        var (value, isJson) = framework.ContentOf(result);
         if (value is null)
         {
             return response;

@@ -15,7 +15,10 @@ public static class FunctionContextValidationExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="name">Name of the parameter.</param>
     /// <param name="value">The value.</param>
-    /// <param name="rules">Attributes that the value must satisfy.</param>
+    /// <param name="rules">
+    /// Attributes that the value must satisfy. If there are none, an <see cref="IValidatableObject"/> checks
+    /// itself.
+    /// </param>
     /// <returns>The value.</returns>
     public static T Validate<T>(
         this FunctionContext context,
@@ -26,7 +29,15 @@ public static class FunctionContextValidationExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(rules);
-        InputRules.Check(context, (object?)value ?? context, name, value, rules);
+        if (rules.Length > 0)
+        {
+            InputRules.Check(context, (object?)value ?? context, name, value, rules);
+        }
+        else if (value is not null)
+        {
+            InputRules.CheckObject(context, name, value, rules);
+        }
+
         return value;
     }
 

@@ -14,4 +14,7 @@ public enum RequestPart
 
     /// <summary>The headers.</summary>
     Header,
+
+    /// <summary>The fields of a form. Available only to functions that have a parameter for a form.</summary>
+    Form,
 }

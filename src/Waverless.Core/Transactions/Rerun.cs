@@ -33,7 +33,7 @@ internal sealed class Rerun(FunctionRunner runner, FunctionCall call) : IDisposa
         Conflicts++;
         runner.Transactions.RecordConflict(call.Invocation.Address);
         Calls = outcome.Calls;
-        if (IsCancelledOrExpired())
+        if (IsCancelledOrExpired() || !call.Invocation.CanRunAgain)
         {
             return false;
         }

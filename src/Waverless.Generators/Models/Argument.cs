@@ -11,6 +11,14 @@ internal sealed record Argument(string Type, string Value, bool IsAwaited = fals
     /// <summary>Value of <see cref="Source"/> for the payload.</summary>
     public const string Payload = "Payload";
 
+    /// <summary>Value of <see cref="Source"/> for a form, which clients cannot send.</summary>
+    public const string Form = "Form";
+
+    /// <summary>
+    /// Arguments for the members of a parameter with <c>[AsParameters]</c>. Otherwise empty.
+    /// </summary>
+    public EquatableArray<Argument> Members { get; init; } = new([]);
+
     /// <summary>
     /// How a generated client sends the value. Either <see cref="Payload"/> or a C# fragment that
     /// adds a header or query parameter. Null if clients do not send the value.

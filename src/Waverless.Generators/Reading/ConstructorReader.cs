@@ -50,7 +50,7 @@ internal static class ConstructorReader
             var name = Names.Of(parameter.Type);
             if (
                 name is Names.Context or Names.Token
-                || ParameterShape.Validate(parameter) is not null
+                || ParameterShape.Validate(Parameter.Of(parameter)) is not null
             )
             {
                 var why =
@@ -60,7 +60,7 @@ internal static class ConstructorReader
                 continue;
             }
 
-            var service = ServiceArgument.Read(parameter, "services");
+            var service = ServiceArgument.Read(Parameter.Of(parameter), "services");
             arguments.Add(service.Value);
             if (service.Requirement is { } need)
             {

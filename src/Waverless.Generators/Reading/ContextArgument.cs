@@ -1,4 +1,3 @@
-using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading;
@@ -13,7 +12,7 @@ internal static class ContextArgument
     /// Returns the argument that generated code passes for a parameter. Null if the parameter
     /// receives neither the function context nor one of its properties.
     /// </summary>
-    public static Argument? Read(IParameterSymbol parameter)
+    public static Argument? Read(Parameter parameter)
     {
         var type = Names.Of(parameter.Type);
         var value = type switch

@@ -44,7 +44,8 @@ internal sealed class MethodReader(
         var before = findings.Count;
         var placeholders = PlaceholderNames.Of(method, findings);
         placeholders.ReportUnbound(method, findings);
-        var parameters = new ParametersReader(method, json, placeholders, findings).Read();
+        var reader = new ParametersReader(method, json, placeholders, findings);
+        var parameters = reader.Read();
         var answer = new ReturnValueReader(method, json).Read(findings);
         var declared = SettingsReader.Read(method, findings);
         if (findings.Skip(before).Any(found => found.Descriptor != Rules.UnboundPlaceholder))
@@ -56,6 +57,7 @@ internal sealed class MethodReader(
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(parameters.RequiredServices)
+            .Concat(reader.IsHttp ? [DeclaredBy()] : [])
             .Distinct();
         return new FunctionMethod(
             $"{app}/{function}",
@@ -65,6 +67,21 @@ internal sealed class MethodReader(
             answer!,
             new EquatableArray<string>([.. settings])
         );
+    }
+
+    /// <summary>
+    /// Returns the builder call that passes the method, whose attributes the host reads. The constant
+    /// arguments make a trimmer keep those attributes.
+    /// </summary>
+    private string DeclaredBy()
+    {
+        const string Flags = "global::System.Reflection.BindingFlags";
+        var types = method.Parameters.Select(one => $"typeof({Names.Of(one.Type)})");
+        var kind = method.IsStatic ? "Static" : "Instance";
+        return $".DeclaredBy(typeof({Names.Of(method.ContainingType)})"
+            + $".GetMethod({Names.Literal(method.Name)}, 0, "
+            + $"{Flags}.{kind} | {Flags}.Public | {Flags}.NonPublic | {Flags}.DeclaredOnly, "
+            + $"null, new global::System.Type[] {{ {string.Join(", ", types)} }}, null))";
     }
 
     private string? ValidateMethod()

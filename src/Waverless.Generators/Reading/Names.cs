@@ -40,6 +40,10 @@ internal static class Names
     public const string Events =
         "global::System.Collections.Generic.IReadOnlyList<global::Waverless.Runtime.FunctionEvent>";
 
+    public const string Binding = "global::Waverless.Runtime.FunctionContextBindingExtensions";
+    public const string Streams = "global::Waverless.Runtime.FunctionContextStreamExtensions";
+    public const string Stream = "global::System.IO.Stream";
+    public const string PipeReader = "global::System.IO.Pipelines.PipeReader";
     public const string Transaction = "global::System.Data.Common.DbTransaction";
     public const string Payload = "global::Waverless.Invocations.Payload";
     public const string Result = "global::Waverless.Invocations.InvocationResult";

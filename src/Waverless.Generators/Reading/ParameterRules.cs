@@ -21,9 +21,9 @@ internal static class ParameterRules
     /// Wraps an argument expression in code that validates the value. Returns the argument
     /// unchanged if the parameter has no validation attributes.
     /// </summary>
-    public static Argument Apply(IParameterSymbol parameter, Argument argument)
+    public static Argument Apply(Parameter parameter, Argument argument)
     {
-        var rules = parameter.GetAttributes().Where(IsRule).Select(Create).ToList();
+        var rules = parameter.Attributes.Where(IsRule).Select(Create).ToList();
         if (rules.Count == 0)
         {
             return argument;
@@ -38,6 +38,10 @@ internal static class ParameterRules
             IsValidated = true,
         };
     }
+
+    /// <summary>Wraps the expression of a group in code that lets the group validate itself.</summary>
+    public static string ApplyOwn(string type, string value) =>
+        $"{Validation}.Validate<{type}>(context, \"\", {value})";
 
     private static bool IsRule(AttributeData attribute)
     {

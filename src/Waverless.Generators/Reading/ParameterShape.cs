@@ -10,7 +10,7 @@ internal static class ParameterShape
     /// Returns the reason why a parameter is not supported, as a phrase that completes "the
     /// parameter ...". Null if the parameter is valid.
     /// </summary>
-    public static string? Validate(IParameterSymbol parameter) =>
+    public static string? Validate(Parameter parameter) =>
         parameter.RefKind != RefKind.None ? "is ref, out or in; expected a value"
         : parameter.Type.IsRefLikeType
         || parameter.Type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer
@@ -19,7 +19,7 @@ internal static class ParameterShape
         : null;
 
     /// <summary>Returns whether the argument can be omitted.</summary>
-    public static bool IsOptional(IParameterSymbol parameter) =>
+    public static bool IsOptional(Parameter parameter) =>
         parameter.HasExplicitDefaultValue || AcceptsNull(parameter.Type);
 
     /// <summary>Returns whether the type accepts null, according to its annotation.</summary>
@@ -39,7 +39,7 @@ internal static class ParameterShape
             : null;
 
     /// <summary>Returns an expression for the value of an omitted argument.</summary>
-    public static string DefaultValueOf(IParameterSymbol parameter)
+    public static string DefaultValueOf(Parameter parameter)
     {
         var type = Names.Of(parameter.Type);
         if (parameter is not { HasExplicitDefaultValue: true, ExplicitDefaultValue: { } value })

@@ -12,32 +12,39 @@ internal sealed class ParametersReader(
 )
 {
     private readonly RequestArgument _request = RequestArgument.Of(method, findings);
+    private readonly List<Parameter> _declared = [.. method.Parameters.Select(Parameter.Of)];
     private readonly List<Argument> _arguments = [];
     private readonly List<string> _requiredServices = [];
     private readonly List<string> _payloads = [];
 
-    /// <summary>
-    /// Whether several parameters could receive the payload or a value of the query string.
-    /// </summary>
-    private bool HasSeveralInputs => method.Parameters.Count(IsInput) > 1;
+    /// <summary>The parameters, with the members of each group in place of the group.</summary>
+    private IEnumerable<Parameter> All =>
+        _declared.SelectMany(one => one.IsGroup ? one.Members : [one]);
+
+    private bool HasForm => All.Any(RequestArgument.IsForm);
+
+    /// <summary>Whether simple parameters are always read from the query string.</summary>
+    private bool HasOnlyNamedValues =>
+        All.Count(IsInput) > 1
+        || _request.HasRoute
+        || HasForm
+        || _declared.Exists(one => one.IsGroup);
 
     /// <summary>Whether HTTP requests start the function, explicitly or by default.</summary>
-    private bool IsHttp =>
+    public bool IsHttp =>
         method.Find(Names.Http) is not null
         || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
 
     public ParametersReadResult Read()
     {
-        foreach (var parameter in method.Parameters)
+        _arguments.AddRange(
+            _declared.Select(one => one.IsGroup ? ReadGroup(one) : ReadOne(one)).OfType<Argument>()
+        );
+        if (HasForm && _payloads.Count > 0)
         {
-            if (ParameterShape.Validate(parameter) is { } why)
-            {
-                Report(Rules.BadParameter, parameter, parameter.Name, why);
-            }
-            else if (Read(parameter) is { } argument)
-            {
-                _arguments.Add(ParameterRules.Apply(parameter, argument));
-            }
+            const string Why =
+                "would receive the body, but another parameter reads a form; expected [FromForm]";
+            Report(Rules.BadParameter, method, _payloads[0], Why);
         }
 
         if (_payloads.Count > 1)
@@ -49,7 +56,56 @@ internal sealed class ParametersReader(
         return new ParametersReadResult(_arguments, _requiredServices);
     }
 
-    private Argument? Read(IParameterSymbol parameter)
+    private Argument? ReadOne(Parameter parameter)
+    {
+        if (ParameterShape.Validate(parameter) is { } why)
+        {
+            Report(Rules.BadParameter, parameter, parameter.Name, why);
+            return null;
+        }
+
+        return Read(parameter) is { } argument ? ParameterRules.Apply(parameter, argument) : null;
+    }
+
+    private Argument? ReadGroup(Parameter group)
+    {
+        var members = group.Members;
+        if (
+            members.Count == 0
+            || ParameterShape.IsOptional(group)
+            || members.Any(one => one.IsGroup)
+        )
+        {
+            const string Why =
+                "is marked [AsParameters]; expected a type that is neither nullable nor abstract, with "
+                + "settable properties or one public constructor, and without another [AsParameters]";
+            Report(Rules.BadParameter, group, group.Name, Why);
+            return null;
+        }
+
+        var values = members.Select(ReadOne).OfType<Argument>().ToList();
+        var type = Names.Of(group.Type);
+        var isInitialized = members[0].Symbol is IPropertySymbol;
+        var list = string.Join(
+            ", ",
+            members.Zip(
+                values,
+                (one, value) => isInitialized ? $"@{one.Name} = {value.Value}" : value.Value
+            )
+        );
+        var created = isInitialized ? $"new {type} {{ {list} }}" : $"new {type}({list})";
+        return new Argument(
+            type,
+            ParameterRules.ApplyOwn(type, created),
+            values.Exists(one => one.IsAwaited)
+        )
+        {
+            IsValidated = true,
+            Members = new EquatableArray<Argument>([.. values]),
+        };
+    }
+
+    private Argument? Read(Parameter parameter)
     {
         if (ContextArgument.Read(parameter) is { } ofContext)
         {
@@ -86,7 +142,9 @@ internal sealed class ParametersReader(
             return OfRequest(parameter) is { } value
                 ? value with
                 {
-                    Source = RequestArgument.InputOf(parameter),
+                    Source = RequestArgument.IsForm(parameter)
+                        ? Argument.Form
+                        : RequestArgument.InputOf(parameter),
                 }
                 : null;
         }
@@ -96,27 +154,47 @@ internal sealed class ParametersReader(
             return Part(parameter);
         }
 
+        var isArray = QueryArgument.IsArray(parameter);
         var isQueried =
-            IsHttp && QueryArgument.CanRead(parameter) && !RequestArgument.IsBody(parameter);
-        if (isQueried && (HasSeveralInputs || _request.HasRoute || !IsPayload(parameter)))
+            IsHttp
+            && (isArray || QueryArgument.CanRead(parameter))
+            && !RequestArgument.IsBody(parameter);
+        var isOnlyQueried =
+            isQueried
+            && (
+                !IsPayload(parameter)
+                || (isArray ? HasForm || All.Count(IsBodyInput) > 1 : HasOnlyNamedValues)
+            );
+        if (isQueried)
         {
-            _requiredServices.Add(".ReadsQuery()");
-            return QueryArgument.Read(parameter) with
-            {
-                Source = $"Query({Names.Literal(parameter.Name)}",
-            };
+            _requiredServices.Add(RequestArgument.Describe(parameter, "Query"));
         }
 
-        if (PlainPayload.Read(parameter) is { } plain)
+        if (isOnlyQueried)
         {
-            _payloads.Add(parameter.Name);
-            return plain with { Source = Argument.Payload };
+            _requiredServices.Add(".ReadsQuery()");
+            var value = isArray
+                ? new Argument(
+                    Names.Of(parameter.Type),
+                    RequestArgument.ArrayOf(parameter, "Query")
+                )
+                : QueryArgument.Read(parameter);
+            return value with { Source = $"Query({Names.Literal(parameter.Name)}" };
         }
 
         if (IsPayload(parameter))
         {
-            var payload = Json(parameter) with { Source = Argument.Payload };
-            return isQueried ? QueryArgument.OrElse(parameter, payload) : payload;
+            _payloads.Add(parameter.Name);
+            var payload = (PlainPayload.Read(parameter) ?? Json(parameter)) with
+            {
+                Source = Argument.Payload,
+            };
+            if (!isQueried || isArray)
+            {
+                _requiredServices.Add(RequestArgument.Describe(parameter, null));
+            }
+
+            return isQueried ? QueryArgument.OrPayload(parameter, payload) : payload;
         }
 
         if (parameter.Type.IsAbstract)
@@ -129,20 +207,29 @@ internal sealed class ParametersReader(
         return null;
     }
 
-    private bool IsInput(IParameterSymbol parameter) =>
+    private bool IsInput(Parameter parameter) =>
         ContextArgument.Read(parameter) is null
         && !ServiceArgument.IsMarked(parameter)
         && !placeholders.Contains(parameter.Name)
         && !_request.Contains(parameter)
-        && (IsPayload(parameter) || QueryArgument.CanRead(parameter));
+        && (
+            IsPayload(parameter)
+            || QueryArgument.CanRead(parameter)
+            || QueryArgument.IsArray(parameter)
+        );
+
+    private bool IsBodyInput(Parameter parameter) =>
+        IsInput(parameter)
+        && IsPayload(parameter)
+        && (!QueryArgument.CanRead(parameter) || RequestArgument.IsBody(parameter));
 
     /// <summary>Returns whether the payload can be read as the type of a parameter.</summary>
-    private bool IsPayload(IParameterSymbol parameter) =>
+    private bool IsPayload(Parameter parameter) =>
         PlainPayload.Read(parameter) is not null
         || json.Contains(parameter.Type)
         || json.Contains(ParameterShape.Underlying(parameter.Type) ?? parameter.Type);
 
-    private Argument Service(IParameterSymbol parameter)
+    private Argument Service(Parameter parameter)
     {
         var service = ServiceArgument.Read(parameter, "context.Services");
         if (service.Requirement is { } need)
@@ -153,7 +240,7 @@ internal sealed class ParametersReader(
         return new Argument(Names.Of(parameter.Type), service.Value);
     }
 
-    private Argument? OfRequest(IParameterSymbol parameter)
+    private Argument? OfRequest(Parameter parameter)
     {
         var value = _request.Read(parameter, IsHttp, out var need, out var why);
         if (value is null)
@@ -171,7 +258,7 @@ internal sealed class ParametersReader(
             : value;
     }
 
-    private Argument? Part(IParameterSymbol parameter)
+    private Argument? Part(Parameter parameter)
     {
         var part = PartArgument.Read(
             parameter,
@@ -186,9 +273,8 @@ internal sealed class ParametersReader(
         return part;
     }
 
-    private Argument Json(IParameterSymbol parameter)
+    private Argument Json(Parameter parameter)
     {
-        _payloads.Add(parameter.Name);
         var isKeyOnly =
             placeholders.HasTriggers
             && method.Find(Names.Http) is null
@@ -209,6 +295,13 @@ internal sealed class ParametersReader(
         return JsonPayload.Read(parameter, json);
     }
 
+    private void Report(DiagnosticDescriptor rule, Parameter at, params string[] arguments) =>
+        Report(
+            rule,
+            at.Symbol.Locations.Any(place => place.IsInSource) ? at.Symbol : method,
+            arguments
+        );
+
     private void Report(DiagnosticDescriptor rule, ISymbol at, params string[] arguments) =>
         findings.Add(Finding.At(rule, at.Locations.FirstOrDefault(), arguments));
 }
@@ -224,7 +317,7 @@ internal sealed record ParametersReadResult(
 /// <summary>Reads parameters that receive the payload as JSON.</summary>
 internal static class JsonPayload
 {
-    public static Argument Read(IParameterSymbol parameter, JsonTypes json)
+    public static Argument Read(Parameter parameter, JsonTypes json)
     {
         // If the JSON context lacks a nullable type such as int?, read the underlying type (int).
         // The argument can still be null, because OrElse handles an empty payload without reading

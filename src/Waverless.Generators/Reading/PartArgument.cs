@@ -15,7 +15,7 @@ internal static class PartArgument
     /// Reason why the parameter is invalid, as a clause that completes the error message "the parameter
     /// has the name of a placeholder, but ...". Null if the parameter is valid.
     /// </param>
-    public static Argument? Read(IParameterSymbol parameter, bool isAlwaysThere, out string? why)
+    public static Argument? Read(Parameter parameter, bool isAlwaysThere, out string? why)
     {
         var type = ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
         if (!IsParsable(type))

@@ -1,4 +1,3 @@
-using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading;
@@ -17,7 +16,7 @@ internal static class PlainPayload
     /// Returns the argument expression that passes the payload to a parameter. Null if the parameter's
     /// type is neither text nor bytes.
     /// </summary>
-    public static Argument? Read(IParameterSymbol parameter)
+    public static Argument? Read(Parameter parameter)
     {
         var type = Names.Of(parameter.Type);
         var name = RequestArgument.IsBody(parameter) ? "" : parameter.Name;
@@ -25,6 +24,10 @@ internal static class PlainPayload
         {
             case Names.Payload:
                 return new Argument(type, "context.Payload");
+            case Names.Stream:
+                return new Argument(type, $"{Names.Streams}.OpenPayload(context)");
+            case Names.PipeReader:
+                return new Argument(type, $"{type}.Create({Names.Streams}.OpenPayload(context))");
             case Names.Sequence:
                 return new Argument(type, Bytes, IsAwaited: true);
             case "string":
@@ -42,7 +45,7 @@ internal static class PlainPayload
     /// Returns an argument expression for <paramref name="value"/>. For an optional parameter, the
     /// expression uses the parameter's default value if the payload is empty.
     /// </summary>
-    public static Argument OrElse(IParameterSymbol parameter, string value)
+    public static Argument OrElse(Parameter parameter, string value)
     {
         var type = Names.Of(parameter.Type);
         return ParameterShape.IsOptional(parameter)

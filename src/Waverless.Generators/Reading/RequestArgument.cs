@@ -15,6 +15,8 @@ internal sealed class RequestArgument
     private const string Part = "global::Waverless.Runtime.RequestPart";
     private const string Values = "global::Waverless.Runtime.FunctionContextRequestExtensions";
 
+    private const string FormType = "global::Microsoft.AspNetCore.Http.IForm";
+
     private readonly List<string> _names = [];
 
     private RequestArgument(bool hasRoute) => HasRoute = hasRoute;
@@ -47,16 +49,40 @@ internal sealed class RequestArgument
             : null;
 
     /// <summary>Returns whether a parameter is marked <c>[FromBody]</c>.</summary>
-    public static bool IsBody(IParameterSymbol parameter) => SourceOf(parameter) == "Body";
+    public static bool IsBody(Parameter parameter) => SourceOf(parameter) == "Body";
+
+    /// <summary>Returns whether a parameter receives a form or a part of a form.</summary>
+    public static bool IsForm(Parameter parameter) => SourceOf(parameter) == "Form";
+
+    /// <summary>Returns the builder call that describes a parameter.</summary>
+    /// <param name="parameter">The parameter.</param>
+    /// <param name="part">Name of the request's part. Null for the whole body.</param>
+    public static string Describe(Parameter parameter, string? part) =>
+        $".Binds({(part is null ? "null" : $"{Part}.{part}")}, "
+        + $"{Names.Literal(part is null ? "" : NameOf(parameter))}, typeof({Names.Of(parameter.Type)}), "
+        + $"{IsOptional(parameter)})";
+
+    /// <summary>Returns the C# literal that says whether a parameter is optional.</summary>
+    public static string IsOptional(Parameter parameter) =>
+        ParameterShape.IsOptional(parameter) ? "true" : "false";
+
+    /// <summary>Returns an expression for all values that have the name of an array parameter.</summary>
+    public static string ArrayOf(Parameter parameter, string part)
+    {
+        var element = ((IArrayTypeSymbol)parameter.Type).ElementType;
+        var kind = element.TypeKind == TypeKind.Enum ? "Enums" : "Values";
+        return $"{Names.Binding}.GetRequest{kind}<{Names.Of(element)}>(context, {Part}.{part}, "
+            + $"{Names.Literal(NameOf(parameter))})";
+    }
 
     /// <summary>Returns whether a parameter is marked <c>[FromServices]</c>.</summary>
-    public static bool IsService(IParameterSymbol parameter) => SourceOf(parameter) == "Services";
+    public static bool IsService(Parameter parameter) => SourceOf(parameter) == "Services";
 
     /// <summary>
     /// Returns whether a parameter is bound to a part of the HTTP request other than the body, either
     /// by an attribute or because the route contains its name.
     /// </summary>
-    public bool Contains(IParameterSymbol parameter) =>
+    public bool Contains(Parameter parameter) =>
         SourceOf(parameter) is { } source
             ? source is not ("Body" or "Services")
             : IsInRoute(parameter.Name);
@@ -69,11 +95,17 @@ internal sealed class RequestArgument
     /// Reason why the parameter is invalid, as a phrase that completes "the parameter ...". Null if
     /// it is valid.
     /// </param>
-    public Argument? Read(IParameterSymbol parameter, bool isHttp, out string need, out string? why)
+    public Argument? Read(Parameter parameter, bool isHttp, out string need, out string? why)
     {
         var source = SourceOf(parameter) ?? "Route";
         var name = NameOf(parameter);
-        need = source == "Header" ? $".ReadsHeader({Names.Literal(name)})" : ".ReadsQuery()";
+        need = source switch
+        {
+            "Header" => $".ReadsHeader({Names.Literal(name)})",
+            "Form" => "",
+            _ => ".ReadsQuery()",
+        };
+        need += isHttp ? Describe(parameter, source) : "";
         why = Validate(parameter, source, name, isHttp);
         if (why is not null)
         {
@@ -81,6 +113,20 @@ internal sealed class RequestArgument
         }
 
         var type = Names.Of(parameter.Type);
+        if (QueryArgument.IsArray(parameter))
+        {
+            return new Argument(type, ArrayOf(parameter, source));
+        }
+
+        if (!QueryArgument.CanRead(parameter))
+        {
+            return new Argument(
+                type,
+                $"{Names.Binding}.GetFormArgument<{type}>(context, {Names.Literal(name)}, "
+                    + $"{IsOptional(parameter)})"
+            );
+        }
+
         var value = ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
         var kind = value.TypeKind == TypeKind.Enum ? "Enum" : "Value";
         var call = $"{kind}<{Names.Of(value)}>(context, {Part}.{source}, {Names.Literal(name)}";
@@ -102,14 +148,16 @@ internal sealed class RequestArgument
     /// completes the argument list. Route values are sent as query parameters, because generated
     /// clients do not use routes.
     /// </summary>
-    public static string InputOf(IParameterSymbol parameter) =>
+    public static string InputOf(Parameter parameter) =>
         $"{(SourceOf(parameter) == "Header" ? "Header" : "Query")}({Names.Literal(NameOf(parameter))}";
 
-    private string? Validate(IParameterSymbol parameter, string source, string name, bool isHttp) =>
-        source is not ("Route" or "Query" or "Header")
+    private string? Validate(Parameter parameter, string source, string name, bool isHttp) =>
+        source is not ("Route" or "Query" or "Header" or "Form")
             ? $"is marked [From{source}], which functions do not support; expected [FromRoute], "
-                + "[FromQuery], [FromHeader], [FromBody] or [FromServices]"
+                + "[FromQuery], [FromHeader], [FromForm], [FromBody] or [FromServices]"
         : !QueryArgument.CanRead(parameter)
+        && source != "Form"
+        && (source == "Route" || !QueryArgument.IsArray(parameter))
             ? "receives a value from the request, but its type is not IParsable; expected a type such "
                 + "as string, int, Guid or an enum"
         : source == "Route" && !IsInRoute(name)
@@ -122,27 +170,30 @@ internal sealed class RequestArgument
     private bool IsInRoute(string name) =>
         _names.Exists(known => string.Equals(known, name, StringComparison.OrdinalIgnoreCase));
 
-    private static string NameOf(IParameterSymbol parameter) =>
+    private static string NameOf(Parameter parameter) =>
         AttributeOf(parameter)
             ?.NamedArguments.FirstOrDefault(argument => argument.Key == "Name")
             .Value.Value as string
         ?? parameter.Name;
 
-    private static string? SourceOf(IParameterSymbol parameter)
+    private static string? SourceOf(Parameter parameter)
     {
         var name = AttributeOf(parameter)?.AttributeClass?.ToDisplayString();
+        var isFormType =
+            Names.Of(parameter.Type)
+            is FormType + "File"
+                or FormType + "FileCollection"
+                or FormType + "Collection";
         return name?.Substring(
-            Attributes.Length,
-            name.Length - Attributes.Length - AttributeSuffix.Length
-        );
+                Attributes.Length,
+                name.Length - Attributes.Length - AttributeSuffix.Length
+            ) ?? (isFormType ? "Form" : null);
     }
 
-    private static AttributeData? AttributeOf(IParameterSymbol parameter) =>
-        parameter
-            .GetAttributes()
-            .FirstOrDefault(attribute =>
-                attribute.AttributeClass?.ToDisplayString() is { } name
-                && name.StartsWith(Attributes, StringComparison.Ordinal)
-                && name.EndsWith(AttributeSuffix, StringComparison.Ordinal)
-            );
+    private static AttributeData? AttributeOf(Parameter parameter) =>
+        parameter.Attributes.FirstOrDefault(attribute =>
+            attribute.AttributeClass?.ToDisplayString() is { } name
+            && name.StartsWith(Attributes, StringComparison.Ordinal)
+            && name.EndsWith(AttributeSuffix, StringComparison.Ordinal)
+        );
 }

@@ -9,8 +9,12 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
     private const string ResponseExtensions =
         "global::Waverless.Runtime.FunctionContextAnswerExtensions";
 
+    private const string Sequence = "global::System.Collections.Generic.IAsyncEnumerable<T>";
+    private const string Event = "global::System.Net.ServerSentEvents.SseItem<T>";
+
     private const string Expected =
-        "expected void, string, byte[], ReadOnlyMemory<byte>, FunctionResponse, InvocationResult or a "
+        "expected void, string, byte[], ReadOnlyMemory<byte>, Stream, IAsyncEnumerable<T>, "
+        + "FunctionResponse, InvocationResult or a "
         + "JSON-serializable type, or a Task or ValueTask of one of these";
 
     private string JsonContext => json.Context is { } context ? $"{context}.Default" : "null";
@@ -29,13 +33,9 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
         }
 
         var isTask = !SymbolEqualityComparer.Default.Equals(type, returned);
-        if (type.AllInterfaces.Prepend(type).Any(one => Names.Of(one) == Names.HostResult))
+        if (AsyncResult(type) is { } awaited)
         {
-            return new ResponseModel(
-                isTask,
-                $"await {ResponseExtensions}.AnswerResultAsync(context, answer)",
-                true
-            );
+            return new ResponseModel(isTask, $"await {awaited}", true);
         }
 
         if (Result(type) is { } result)
@@ -43,6 +43,8 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
             return new ResponseModel(isTask, result);
         }
 
+        var item = ArgumentOf(type, Sequence);
+        type = ArgumentOf(item, Event) ?? item ?? type;
         var why = IsUnserializable(type)
             ? Expected
             : $"for JSON, add [JsonSerializable(typeof({Names.Short(type)}))] to {json.Name}";
@@ -70,6 +72,40 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
             ? generic.TypeArguments[0]
         : method.ReturnType;
 
+    /// <summary>Returns whether a type is a <c>Stream</c>.</summary>
+    public static bool IsStream(ITypeSymbol? type) =>
+        type is not null && (Names.Of(type) == Names.Stream || IsStream(type.BaseType));
+
+    private static ITypeSymbol? ArgumentOf(ITypeSymbol? type, string definition) =>
+        type is INamedTypeSymbol { TypeArguments: [var argument] } generic
+        && Names.Of(generic.OriginalDefinition) == definition
+            ? argument
+            : null;
+
+    private string? AsyncResult(ITypeSymbol type)
+    {
+        if (type.AllInterfaces.Prepend(type).Any(one => Names.Of(one) == Names.HostResult))
+        {
+            return $"{ResponseExtensions}.AnswerResultAsync(context, answer)";
+        }
+
+        if (IsStream(type))
+        {
+            return $"{Names.Streams}.AnswerStreamAsync(context, answer)";
+        }
+
+        var item = ArgumentOf(type, Sequence);
+        var data = ArgumentOf(item, Event);
+        var metadata =
+            data?.SpecialType == SpecialType.System_String ? "null"
+            : (data ?? item) is { } value && json.Contains(value) ? json.Metadata(value)
+            : null;
+        var kind = data is null ? "Items" : "Events";
+        return metadata is null
+            ? null
+            : $"{Names.Streams}.Answer{kind}Async(context, answer, {metadata})";
+    }
+
     private string? Result(ITypeSymbol type) =>
         Names.Of(type) switch
         {
@@ -86,5 +122,5 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
     private static bool IsUnserializable(ITypeSymbol type) =>
         type.IsRefLikeType
         || type.TypeKind is TypeKind.Delegate or TypeKind.Pointer or TypeKind.Dynamic
-        || type.Name is "Stream" or "PipeReader" or "Payload" or "IAsyncEnumerable" or "Task";
+        || type.Name is "PipeReader" or "Payload" or "IAsyncEnumerable" or "Task";
 }

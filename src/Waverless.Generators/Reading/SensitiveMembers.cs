@@ -125,7 +125,9 @@ internal sealed class SensitiveMembers
         var attributes = parameter.GetAttributes().Select(one => one.AttributeClass?.Name).ToList();
         var isGroup = attributes.Contains("AsParametersAttribute");
         var isNamed =
-            !isGroup && !attributes.Contains("FromFormAttribute") && request.Contains(parameter);
+            !isGroup
+            && !attributes.Contains("FromFormAttribute")
+            && request.Contains(Parameter.Of(parameter));
         var isMarked = IsMarkedOrInherits(parameter);
         if (isMarked)
         {

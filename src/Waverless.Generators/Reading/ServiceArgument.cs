@@ -17,7 +17,7 @@ internal sealed record ServiceArgument(string Value, string? Requirement)
         "global::Microsoft.Extensions.DependencyInjection.ServiceProviderKeyedServiceExtensions";
 
     /// <summary>Returns whether an attribute marks the parameter as a service.</summary>
-    public static bool IsMarked(IParameterSymbol parameter) =>
+    public static bool IsMarked(Parameter parameter) =>
         parameter.Find(Names.Inject) is not null
         || parameter.Find(Names.Keyed) is not null
         || RequestArgument.IsService(parameter);
@@ -27,7 +27,7 @@ internal sealed record ServiceArgument(string Value, string? Requirement)
         type.BaseType is { } parent
         && (Names.Of(parent) == Names.Transaction || IsTransaction(parent));
 
-    public static ServiceArgument Read(IParameterSymbol parameter, string services)
+    public static ServiceArgument Read(Parameter parameter, string services)
     {
         var type = Names.Of(parameter.Type);
         var key = KeyOf(parameter);
@@ -48,7 +48,7 @@ internal sealed record ServiceArgument(string Value, string? Requirement)
         );
     }
 
-    private static string? KeyOf(IParameterSymbol parameter)
+    private static string? KeyOf(Parameter parameter)
     {
         var arguments = parameter.Find(Names.Keyed)?.ConstructorArguments ?? [];
         return arguments.Length == 0 ? null : arguments[0].ToCSharpString();

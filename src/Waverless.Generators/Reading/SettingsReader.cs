@@ -24,7 +24,6 @@ internal static class SettingsReader
             }
         }
 
-        settings.AddRange(AccessReader.Read(method, findings));
         return settings;
     }
 
@@ -36,7 +35,7 @@ internal static class SettingsReader
             Names.Function => attribute
                 .NamedArguments.Select(argument => SettingCall(argument.Key, argument.Value))
                 .OfType<string>(),
-            Names.Http => Verbs(attribute),
+            Names.Http => Verbs(attribute).Concat(RespondAsync(attribute)),
             Names.Rpc => [".Rpc()"],
             Names.Queue => [".OnMessage()"],
             Names.OnDeadLetter => [$".OnDeadLetter({Literals(Values(attribute))})"],
@@ -79,6 +78,11 @@ internal static class SettingsReader
             ? [$".Get({route})", $".Post({route})"]
             : verbs.Select(verb => $".Http((global::Waverless.Apps.HttpVerb){Number(verb)}{next})");
     }
+
+    private static IEnumerable<string> RespondAsync(AttributeData attribute) =>
+        from argument in attribute.NamedArguments
+        where argument is { Key: "RespondAsync", Value.Value: false }
+        select ".DisableRespondAsync()";
 
     private static string KeyTrigger(AttributeData attribute)
     {

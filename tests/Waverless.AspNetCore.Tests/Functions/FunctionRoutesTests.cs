@@ -148,6 +148,7 @@ public sealed class FunctionRoutesTests
 
         var marked = ((Microsoft.AspNetCore.Routing.IEndpointRouteBuilder)app)
             .DataSources.SelectMany(source => source.Endpoints)
+            .Where(e => !e.DisplayName!.Contains("health", StringComparison.OrdinalIgnoreCase))
             .ToList();
         Assert.NotEmpty(marked);
         Assert.All(marked, e => Assert.Equal("mark", e.Metadata.GetMetadata<string>()));

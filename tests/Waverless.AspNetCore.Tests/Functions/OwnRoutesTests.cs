@@ -216,7 +216,7 @@ public sealed class OwnRoutesTests
             f => f.Get("all"),
             "no route of the function contains it"
         );
-        Refused(([FromForm] int id) => id, f => f.Get(), "is marked [FromForm]");
+        Refused(([FromForm] int id) => id, f => f.Get(), "GET requests have no body");
         Refused((byte[] id) => id, f => f.Get("{id}"), "does not implement IParsable");
 
         static void Refused(

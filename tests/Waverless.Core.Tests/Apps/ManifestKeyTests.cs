@@ -19,6 +19,7 @@ public sealed class ManifestKeyTests
         "App.scheduler",
         "Batch.",
         "HttpCall.answer",
+        "HttpCall.respond_async",
         "Quota.",
         "Retry.",
         "RetryOn.",
@@ -72,6 +73,8 @@ public sealed class ManifestKeyTests
         ["Settings.http_out"] = "fns: {f: {«http_out: [a.b]»}}",
         ["HttpCall.call"] = "fns: {f: {«http.get: {call: direct}»}}",
         ["HttpCall.answer"] = "fns: {f: {http.get: {call: indirect«, answer: cgi»}}}",
+        ["HttpCall.respond_async"] =
+            "fns: {f: {http.get: {call: indirect«, respond_async: false»}}}",
         ["Condition.kv_set"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_set: 0»}}}",
         ["Condition.kv_new"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_new: 0»}}}",
         ["Condition.kv_delete"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_delete: 0»}}}",

@@ -66,7 +66,7 @@ internal sealed class ManagementGuard(
     private RequestDelegate Guard(Func<HttpContext, Caller, Task> endpoint) =>
         context =>
         {
-            if (SignIn is not null && !HasKey(context))
+            if (SignIn is not null && (!HasKey(context) || MayHaveToken(context.Request)))
             {
                 return SignInAsync(context, SignIn, endpoint);
             }
@@ -82,6 +82,18 @@ internal sealed class ManagementGuard(
     )
     {
         var user = await signIn.FindAsync(context);
+        if (HasKey(context))
+        {
+            // A caller with a cookie could otherwise guess keys without a limit.
+            var isCounted = user is null || context.Request.Headers.Cookie.Count > 0;
+            var wrong = isCounted ? Identify(context, out _) : null;
+            if (user is null)
+            {
+                await RejectAsync(context, wrong!);
+                return;
+            }
+        }
+
         if (user is not null && LoopbackRules.FindSiteProblem(context.Request) is { } foreign)
         {
             await RejectAsync(context, foreign);
@@ -128,6 +140,10 @@ internal sealed class ManagementGuard(
         );
 
     private static string RoleName(ManagementRole role) => role.ToString().ToLowerInvariant();
+
+    /// <summary>Returns whether a request has a bearer token that is not an API key.</summary>
+    private bool MayHaveToken(HttpRequest request) =>
+        request.Headers.Authorization.Count > 0 && _keys.Find(ApiKeys.Of(request)!) is null;
 
     private bool HasKey(HttpContext context) =>
         !_keys.IsEmpty && ApiKeys.Of(context.Request) is not null;

@@ -80,7 +80,7 @@ internal sealed class SignIn
     /// <returns>True if the request was rejected and the response has been written.</returns>
     public static async ValueTask<bool> TryRejectAsync(HttpContext context)
     {
-        if (await PolicyOfAsync(context) is not { } policy)
+        if (await PolicyOfAsync(context, context.GetEndpoint()?.Metadata) is not { } policy)
         {
             return false;
         }
@@ -97,10 +97,23 @@ internal sealed class SignIn
         return true;
     }
 
-    private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(HttpContext context)
+    /// <summary>
+    /// Signs the caller in with the policy of another endpoint. Returns false if the caller does not satisfy
+    /// that policy, or if the endpoint has none.
+    /// </summary>
+    public static async ValueTask<bool> SatisfiesAsync(
+        HttpContext context,
+        EndpointMetadataCollection metadata
+    ) =>
+        await PolicyOfAsync(context, metadata) is { } policy
+        && (await EvaluateAsync(context, policy)).Succeeded;
+
+    private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(
+        HttpContext context,
+        EndpointMetadataCollection? metadata
+    )
     {
         var provider = context.RequestServices.GetService<IAuthorizationPolicyProvider>();
-        var metadata = context.GetEndpoint()?.Metadata;
         if (
             provider is null
             || metadata is null

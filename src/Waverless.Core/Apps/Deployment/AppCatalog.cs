@@ -9,6 +9,9 @@ internal sealed class AppCatalog
     private readonly Lock _writer = new();
     private CatalogSnapshot _current = CatalogSnapshot.Empty;
 
+    /// <summary>Raised after an app was deployed or removed.</summary>
+    public event Action? Changed;
+
     public CatalogSnapshot Current => Volatile.Read(ref _current);
 
     /// <summary>
@@ -52,5 +55,7 @@ internal sealed class AppCatalog
                 function.RefreshShares();
             }
         }
+
+        Changed?.Invoke();
     }
 }

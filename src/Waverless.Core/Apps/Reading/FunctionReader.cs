@@ -131,6 +131,7 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
         if (fields["call"] is { } call)
         {
             var isCgi = context.Scalars.Word(fields["answer"], "body", "cgi") == 1;
+            var ignoresAsync = context.Scalars.Word(fields["respond_async"], "true", "false") == 1;
             var kind = (CallKind?)context.Scalars.Word(call, "indirect", "direct");
             if (isCgi && kind == CallKind.Direct)
             {
@@ -138,7 +139,9 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
                 context.Errors.Add(fields["answer"]!.Key, Why, "'call: indirect'");
             }
 
-            return kind is { } known ? new HttpTrigger(verb, known) { IsCgi = isCgi } : null;
+            return kind is { } known
+                ? new HttpTrigger(verb, known) { IsCgi = isCgi, IgnoresAsync = ignoresAsync }
+                : null;
         }
 
         if (entry.Value is YamlMapping { Entries.IsEmpty: true } or YamlScalar { IsNull: true })

@@ -61,7 +61,7 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> ArgumentV1 { get; } = ["http_text", "kv_key"];
 
-    public static ImmutableArray<string> HttpCall { get; } = ["call", "answer"];
+    public static ImmutableArray<string> HttpCall { get; } = ["call", "answer", "respond_async"];
 
     public static ImmutableArray<string> Condition { get; } = ["kv_set", "kv_new", "kv_delete"];
 

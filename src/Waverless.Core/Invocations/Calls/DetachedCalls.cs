@@ -112,8 +112,27 @@ internal sealed class DetachedCalls(
             Home = home,
             Job = new JobTag(commits.Jobs.NewKey(), User: request.JobUser),
         };
+        if (
+            request.IdempotencyKey is not null
+            && FormerPrincipal.Of(request) is { } former
+            && await jobs.FindAsync(message with { Principal = former.Principal }, ct)
+                is { Result.IsCommitted: true } earlier
+        )
+        {
+            return former.IsShared
+                ? new DetachedCall(default, FormerPrincipal.Withheld(request.Function))
+                : new DetachedCall(earlier.Event, null, earlier.Id);
+        }
+
         var trace = request.Trace ?? Activity.Current?.Context ?? default;
-        var queued = await jobs.EnqueueAsync(message, TraceRef.From(trace), ct);
+        var queued = await jobs.EnqueueAsync(
+            message,
+            TraceRef.From(trace) with
+            {
+                Carried = request.Carried,
+            },
+            ct
+        );
         return queued.Result switch
         {
             { IsCommitted: true } => new DetachedCall(queued.Event, null, queued.Id),

@@ -53,6 +53,7 @@ internal sealed partial class FunctionInvoker
                 IdempotencyKey = idempotencyKey,
                 Hops = caller.Hops,
                 Trace = trace.ToContext(),
+                Carried = trace.Carried,
             };
             forwarded = await ForwardNestedAsync(place, function!, caller, request, ct);
             if (forwarded.Result is { } answered)

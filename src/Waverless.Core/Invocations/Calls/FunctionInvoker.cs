@@ -328,6 +328,22 @@ internal sealed partial class FunctionInvoker(
 
         try
         {
+            // An idempotency key needs the hash of the whole payload before the function starts.
+            var readers = function.App.Loaded.Traits.StreamReaders;
+            if (request.IdempotencyKey is null && readers.Contains(function.Address.Function))
+            {
+                var start = runner.Time.GetTimestamp();
+                return await RunAdmitted(
+                    function,
+                    request,
+                    request.Payload,
+                    cascade,
+                    deadline,
+                    start,
+                    ct
+                );
+            }
+
             var bodyMax = function.Manifest.Limits.Body;
             var payload = RequestInput.NeededPayloadOf(request, function);
             using var lease = Budget.Open(payload);

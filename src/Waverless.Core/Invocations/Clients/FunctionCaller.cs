@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Security.Claims;
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Runtime;
@@ -21,6 +22,9 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     /// <summary>User that the called functions receive. Null for an anonymous user.</summary>
     internal ClaimsPrincipal? User { get; init; }
 
+    /// <summary>Scope whose carried values the functions receive. Null if the caller has none.</summary>
+    internal IServiceProvider? Scope { get; init; }
+
     /// <summary>
     /// Returns a caller that calls functions on behalf of a user. The authorization rules of the
     /// functions are not checked.
@@ -31,7 +35,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     {
         ArgumentNullException.ThrowIfNull(user);
         return Context is null
-            ? new FunctionCaller(invoker) { User = user }
+            ? new FunctionCaller(invoker) { User = user, Scope = Scope }
             : throw new InvalidOperationException(
                 $"'{Context.Address}' cannot call functions for a user; only host code can do so. Pass the "
                     + "user's name as a parameter."
@@ -131,7 +135,11 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         return Context is { } context
             ? await context.CallAsync(function, payload, null, ct)
             : await invoker.InvokeAsync(
-                new InvocationRequest(function, payload) { User = User },
+                new InvocationRequest(function, payload)
+                {
+                    User = User,
+                    Carried = Scope?.GetService<CarriedServices>()?.Read(Scope),
+                },
                 ct
             );
     }

@@ -24,7 +24,7 @@ public sealed class FunctionInput
     /// <param name="value">The value. Null is omitted.</param>
     public FunctionInput Query<T>(string name, T value)
     {
-        if (Format(value) is { } text)
+        foreach (var text in TextsOf(value))
         {
             _query.Append(_query.Length == 0 ? "" : "&");
             _query
@@ -42,9 +42,9 @@ public sealed class FunctionInput
     /// <param name="value">The value. Null is omitted.</param>
     public FunctionInput Header<T>(string name, T value)
     {
-        if (Format(value) is { } text)
+        if (value is not null)
         {
-            _headers.Add(KeyValuePair.Create(name, text));
+            _headers.Add(KeyValuePair.Create(name, string.Join(',', TextsOf(value))));
         }
 
         return this;
@@ -106,7 +106,10 @@ public sealed class FunctionInput
     /// <summary>
     /// Formats a value as a culture-independent string that the called function can parse.
     /// </summary>
-    private static string? Format<T>(T value) =>
+    private static IEnumerable<string> TextsOf(object? value) =>
+        (value is Array items ? items.Cast<object?>() : [value]).Select(Format).OfType<string>();
+
+    private static string? Format(object? value) =>
         value switch
         {
             null => null,

@@ -40,7 +40,7 @@ internal sealed class AttemptFactory(FunctionRunner runner)
             Request = request,
             ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
-            Trace = TraceRef.From(trace),
+            Trace = TraceRef.From(trace) with { Carried = request.Carried },
             IsFromOutside = request.Hops > 0 || IsServerRootSpan(request),
         };
     }

@@ -73,6 +73,7 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         _trace = activity is null
             ? runner.History?.TraceOf(call.Invocation) ?? call.Invocation.Trace
             : TraceRef.From(activity.Context);
+        _trace = _trace with { Carried = call.Invocation.Carried };
         _ownKey = new TriggerKey(call.Invocation.Event, call.Invocation.EventId);
         _currentEvent = EventWindow.AllEvents;
         _progress = null;

@@ -20,6 +20,11 @@ internal readonly record struct IdempotencyRequest(
     /// </summary>
     public string? Query { get; private init; }
 
+    /// <summary>
+    /// Principal under which an earlier release stored the caller's keys. Null if it is the same.
+    /// </summary>
+    public FormerPrincipal? Former { get; private init; }
+
     public static IdempotencyRequest Of(
         InvocationRequest request,
         PartitionId home,
@@ -28,6 +33,7 @@ internal readonly record struct IdempotencyRequest(
         new(home, PrincipalOf(request), request.IdempotencyKey!, payload)
         {
             Query = InputOf(request),
+            Former = FormerPrincipal.Of(request),
         };
 
     /// <summary>
@@ -70,4 +76,26 @@ internal readonly record struct IdempotencyRequest(
 
     private static InvocationResult Rejected(string why) =>
         InvocationResult.Fail(InvocationStatus.IdempotencyKeyRefused, why);
+}
+
+/// <summary>The principal that earlier releases used for an HTTP caller: the user's name.</summary>
+/// <param name="Principal">The principal, with the prefix of its trigger.</param>
+/// <param name="IsShared">
+/// Whether anonymous callers and all users without a name had this principal. A stored response can then
+/// belong to another caller.
+/// </param>
+internal sealed record FormerPrincipal(string Principal, bool IsShared)
+{
+    public static FormerPrincipal? Of(InvocationRequest request) =>
+        request.FormerPrincipal is { } name
+            ? new($"{request.Trigger}:{name}", name.Length == 0)
+            : null;
+
+    /// <summary>Returns the result for a repeated call whose response is not revealed.</summary>
+    public static InvocationResult Withheld(FunctionAddress function) =>
+        InvocationResult.Fail(
+            InvocationStatus.IdempotencyKeyBusy,
+            $"A call to '{function}' with the same idempotency key has taken effect, but its response "
+                + "was stored by an earlier release that did not record the caller."
+        );
 }

@@ -40,7 +40,30 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             PayloadFingerprint.Of(request.Payload.Bytes).With(request.Query),
             commits.Retention
         );
-        return RunAsync(function, call, deadline, run, ct);
+        if (request.Former is not { } former)
+        {
+            return RunAsync(function, call, deadline, run, ct);
+        }
+
+        var earlier = new IdempotentCall(
+            request.Home,
+            IdempotencyScope.OfCall(function.Address, former.Principal, request.Key),
+            call.Fingerprint,
+            commits.Retention
+        );
+        return RunAsync(
+            function,
+            call,
+            deadline,
+            async first =>
+                await FindAsync(function, earlier) switch
+                {
+                    null or { Status: InvocationStatus.IdempotencyKeyReused } => await run(first),
+                    _ when former.IsShared => FormerPrincipal.Withheld(function.Address),
+                    { } found => found,
+                },
+            ct
+        );
     }
 
     private async ValueTask<InvocationResult> RunAsync(

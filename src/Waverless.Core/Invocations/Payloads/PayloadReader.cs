@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 
 namespace Waverless.Invocations;
@@ -37,7 +38,7 @@ internal static class PayloadReader
             }
             catch (IOException failure)
             {
-                return new Outcome(default, BadPayload(failure.Message));
+                return new Outcome(default, Unreadable(failure));
             }
 
             if (read.IsCanceled)
@@ -74,9 +75,17 @@ internal static class PayloadReader
             $"The body has at least {bytes} bytes; expected at most {bytesMax}."
         );
 
-    private static InvocationResult BadPayload(string why) =>
-        InvocationResult.Fail(
-            InvocationStatus.BadPayload,
-            $"The body was not received completely: {why}"
-        );
+    /// <summary>Returns the result for a payload whose reader has thrown.</summary>
+    public static InvocationResult Unreadable(IOException failure) =>
+        failure is PayloadTooLargeException
+            ? InvocationResult.Fail(InvocationStatus.PayloadTooLarge, failure.Message)
+            : InvocationResult.Fail(
+                InvocationStatus.BadPayload,
+                $"The body was not received completely: {failure.Message}"
+            );
 }
+
+/// <summary>Thrown by the reader of a payload that exceeds a limit of the web server.</summary>
+[SuppressMessage("Design", "CA1032", Justification = "Always has a cause.")]
+internal sealed class PayloadTooLargeException(string message, Exception cause)
+    : IOException(message, cause);

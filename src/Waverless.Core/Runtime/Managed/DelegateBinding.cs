@@ -19,6 +19,9 @@ internal sealed class DelegateBinding
 
     private readonly Delegate _function;
     private readonly FunctionDeclaration _declaration;
+    private readonly (FunctionParameter Parameter, ParameterGroup? Group)[] _declared;
+
+    /// <summary>The parameters, with the members of each group in place of the group.</summary>
     private readonly FunctionParameter[] _parameters;
     private readonly ResponseBinder _response;
 
@@ -38,7 +41,11 @@ internal sealed class DelegateBinding
             throw new SignatureException("The delegate's method has unbound type parameters.");
         }
 
-        _parameters = FunctionParameter.Of(function);
+        _declared =
+        [
+            .. FunctionParameter.Of(function).Select(one => (one, ParameterGroup.Find(one))),
+        ];
+        _parameters = [.. _declared.SelectMany(one => one.Group?.Members ?? [one.Parameter])];
         foreach (var parameter in _parameters)
         {
             Check(parameter);
@@ -56,51 +63,40 @@ internal sealed class DelegateBinding
     /// </exception>
     public ManagedFunction Bind(IServiceProviderIsService? known)
     {
-        var binders = new ParameterBinder?[_parameters.Length];
         var request = new RequestArguments(_declaration);
-        for (var i = 0; i < _parameters.Length; i++)
+        var binders = _parameters.ToDictionary(
+            parameter => parameter,
+            parameter =>
+                request.TryBind(parameter)
+                ?? ContextArgument.TryBind(parameter)
+                ?? KeyPartArgument.TryBind(parameter, _declaration.Placeholders)
+                ?? InjectedArgument.TryBind(parameter, known)
+        );
+        var inputs = _parameters.Where(parameter => binders[parameter] is null).ToList();
+        var payloads = FindPayloads(inputs, request);
+        foreach (var input in inputs)
         {
-            binders[i] =
-                request.TryBind(_parameters[i])
-                ?? ContextArgument.TryBind(_parameters[i])
-                ?? KeyPartArgument.TryBind(_parameters[i], _declaration.Placeholders)
-                ?? InjectedArgument.TryBind(_parameters[i], known);
+            binders[input] = BindInput(input, payloads.Contains(input), request.Bound);
         }
 
-        var inputs = _parameters.Where((_, i) => binders[i] is null).ToList();
-        var isHttp = _declaration.Manifest.Http.Length > 0;
-        var readsQuery =
-            isHttp
-            && (inputs.Count > 1 || request.HasRoutes)
-            && inputs.Exists(RequestArguments.IsNamed);
-        var payloads = inputs.FindAll(input => !readsQuery || !RequestArguments.IsNamed(input));
-        if (payloads.Count > 1)
-        {
-            throw new SignatureException(
-                $"The parameters {string.Join(" and ", payloads)} could each be the payload; "
-                    + "expected at most one. If the others are services, register their types, "
-                    + "or mark the parameters [Inject] or [FromKeyedServices]."
-            );
-        }
-
+        ParameterBinder Validated(FunctionParameter one) =>
+            ParameterRules.Apply(one, binders[one]!);
         var handler = new DelegateHandler(
             _function,
             [
-                .. _parameters.Select(
-                    (parameter, i) =>
-                        ParameterRules.Apply(
-                            parameter,
-                            binders[i] ?? BindInput(parameter, payloads)
-                        )
+                .. _declared.Select(one =>
+                    one.Group?.Bind([.. one.Group.Members.Select(Validated)])
+                    ?? Validated(one.Parameter)
                 ),
             ],
-            payloads.Count == 0 ? -1 : Array.IndexOf(_parameters, payloads[0]),
+            Array.FindIndex(_declared, one => payloads.Contains(one.Parameter)),
             payloads,
             _response
         );
-        return _declaration.Bind(
+        var endpoint = _declaration.Endpoint with { Parameters = [.. request.Bound] };
+        return (_declaration with { Endpoint = endpoint }).Bind(
             handler.InvokeAsync,
-            readsQuery || request.ReadsQuery,
+            payloads.Count < inputs.Count || request.ReadsQuery,
             request.Needs
         ) with
         {
@@ -108,6 +104,48 @@ internal sealed class DelegateBinding
                 payloads.Count == 0
                 && Array.TrueForAll(_parameters, parameter => IsOutsideBody(parameter, known)),
         };
+    }
+
+    /// <summary>
+    /// Returns the parameter that receives the payload, if any. The other inputs are read from the query
+    /// string.
+    /// </summary>
+    private List<FunctionParameter> FindPayloads(
+        List<FunctionParameter> inputs,
+        RequestArguments request
+    )
+    {
+        var payloads = inputs.ToList();
+        var hasForm = request.Bound.Exists(bound => bound.Part == RequestPart.Form);
+        if (!_declaration.Manifest.Http.IsEmpty)
+        {
+            var hasGroup = Array.Exists(_declared, one => one.Group is not null);
+            if (inputs.Count > 1 || request.HasRoutes || hasGroup || hasForm)
+            {
+                payloads.RemoveAll(RequestArguments.IsNamed);
+            }
+
+            if (payloads.Count > 1 || hasForm)
+            {
+                payloads.RemoveAll(RequestArguments.IsList);
+            }
+        }
+
+        if (hasForm && payloads.Count > 0)
+        {
+            throw new SignatureException(
+                $"The parameter {payloads[0]} would receive the body, but another parameter reads a form. "
+                    + "Mark the parameter [FromForm], or register its type as a service."
+            );
+        }
+
+        return payloads.Count <= 1
+            ? payloads
+            : throw new SignatureException(
+                $"The parameters {string.Join(" and ", payloads)} could each be the payload; "
+                    + "expected at most one. If the others are services, register their types, "
+                    + "or mark the parameters [Inject] or [FromKeyedServices]."
+            );
     }
 
     /// <summary>
@@ -134,14 +172,31 @@ internal sealed class DelegateBinding
     /// Binds a parameter to the payload, to the query string, or to whichever of the two the
     /// request contains.
     /// </summary>
-    private ParameterBinder BindInput(FunctionParameter parameter, List<FunctionParameter> payloads)
+    private ParameterBinder BindInput(
+        FunctionParameter parameter,
+        bool isPayload,
+        List<EndpointParameter> bound
+    )
     {
-        var payload = payloads.Contains(parameter)
-            ? PayloadArgument.Bind(parameter, _declaration.Manifest)
-            : null;
-        return _declaration.Manifest.Http.Length > 0 && RequestArguments.IsNamed(parameter)
-            ? QueryArgument.Bind(parameter, RequestPart.Query, parameter.Declaration.Name!, payload)
-            : payload!;
+        var payload = isPayload ? PayloadArgument.Bind(parameter, _declaration.Manifest) : null;
+        var isList = RequestArguments.IsList(parameter);
+        var isQueried =
+            !_declaration.Manifest.Http.IsEmpty && (isList || RequestArguments.IsNamed(parameter));
+        var name = parameter.Declaration.Name!;
+        if (!isQueried || (isList && isPayload))
+        {
+            bound.Add(EndpointParameter.OfBody(parameter.Type, parameter.IsOptional));
+        }
+
+        if (!isQueried)
+        {
+            return payload!;
+        }
+
+        bound.Add(
+            new EndpointParameter(RequestPart.Query, name, parameter.Type, parameter.IsOptional)
+        );
+        return QueryArgument.Bind(parameter, RequestPart.Query, name, payload);
     }
 
     private void Check(FunctionParameter parameter)

@@ -26,7 +26,9 @@ internal sealed class DelegateHandler
         _binders = binders;
         _payloadIndex = payloadIndex;
         _response = answer;
-        _needsBytes = payloads.Exists(payload => payload.Type != typeof(Payload));
+        _needsBytes = payloads.Exists(payload =>
+            payload.Type != typeof(Payload) && !PayloadArgument.IsStream(payload.Type)
+        );
         // Call the delegate's Invoke method, not its target method. The target method may take a
         // closure object as an extra first parameter.
         _invoker = MethodInvoker.Create(function.GetType().GetMethod("Invoke")!);

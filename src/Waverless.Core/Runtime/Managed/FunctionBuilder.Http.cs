@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Reflection;
 using Waverless.Apps;
 
 namespace Waverless.Runtime.Managed;
@@ -7,9 +9,14 @@ public sealed partial class FunctionBuilder
     private readonly List<HttpTrigger> _http = [];
     private readonly List<string> _headers = [];
     private bool _readsQuery;
-    private readonly List<AccessRule> _access = [];
+    private readonly List<object> _metadata = [];
+    private readonly List<EndpointParameter> _parameters = [];
+    private MethodInfo? _method;
     private bool _readsUser;
-    private bool _allowsAnonymous;
+    private bool _ignoresRespondAsync;
+
+    /// <summary>The user's delegate, which can differ from the handler that calls the delegate.</summary>
+    internal Delegate? Code { get; set; }
 
     private static string Verbs => string.Join(", ", Enum.GetNames<HttpVerb>());
 
@@ -93,19 +100,72 @@ public sealed partial class FunctionBuilder
         string? policy = null,
         string? roles = null,
         string? schemes = null
-    )
-    {
-        _access.Add(new AccessRule(policy, roles, schemes));
-        return this;
-    }
+    ) => WithMetadata(new AccessRule(policy, roles, schemes));
 
     /// <summary>
     /// Allows HTTP requests without authorization, even if the host requires it for functions.
     /// </summary>
-    public FunctionBuilder AllowAnonymous()
+    public FunctionBuilder AllowAnonymous() => WithMetadata(new AnonymousAccess());
+
+    /// <summary>
+    /// Adds metadata to the function's ASP.NET Core endpoints, such as an
+    /// <c>EnableRateLimitingAttribute</c> or an <c>IEndpointFilter</c>. This metadata takes precedence
+    /// over the attributes of the method and its class.
+    /// </summary>
+    /// <param name="items">The metadata.</param>
+    public FunctionBuilder WithMetadata(params object[] items)
     {
-        _allowsAnonymous = true;
+        ArgumentNullException.ThrowIfNull(items);
+        _metadata.AddRange(items);
         return this;
+    }
+
+    /// <summary>
+    /// Makes the function ignore the header <c>Prefer: respond-async</c>, so that callers cannot turn
+    /// a request into a job.
+    /// </summary>
+    public FunctionBuilder DisableRespondAsync()
+    {
+        _ignoresRespondAsync = true;
+        return this;
+    }
+
+    /// <summary>
+    /// Sets the method whose attributes become metadata of the function's endpoints. For generated code.
+    /// </summary>
+    /// <param name="method">The method. Null if trimming has removed its metadata.</param>
+    /// <exception cref="ArgumentException"><paramref name="method"/> is null.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder DeclaredBy(MethodInfo? method)
+    {
+        _method = method ?? throw Invalid("The attributes of its method cannot be read.");
+        return this;
+    }
+
+    /// <summary>Declares a parameter that receives a part of the request. For generated code.</summary>
+    /// <param name="part">Part that contains the value. Null for the whole body.</param>
+    /// <param name="name">Name of the value in the request.</param>
+    /// <param name="type">Type of the parameter.</param>
+    /// <param name="isOptional">Whether the value may be missing.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder Binds(RequestPart? part, string name, Type type, bool isOptional)
+    {
+        _parameters.Add(new EndpointParameter(part, name, type, isOptional));
+        return this;
+    }
+
+    private EndpointDeclaration DeclareEndpoint()
+    {
+        var endpoint = new EndpointDeclaration
+        {
+            Method = _method,
+            Class = _method?.DeclaringType,
+            Metadata = [.. _metadata],
+            IsWorkflow = _isWorkflow,
+            HasOnlyGet = _http.TrueForAll(http => http.Verb == HttpVerb.Get),
+            Parameters = [.. _parameters],
+        };
+        return Code is null || _http.Count == 0 ? endpoint : endpoint.For(Code);
     }
 
     private FunctionBuilder Add(HttpVerb verb, string? route)

@@ -407,7 +407,7 @@ public sealed partial class FunctionBuilder
         {
             Name = _address.Function,
             FormerNames = [.. _formerNames],
-            Http = [.. _http],
+            Http = [.. _http.Select(http => http with { IgnoresAsync = _ignoresRespondAsync })],
             Rpc = _rpc,
             ContentType = _contentType,
             Messages = _messages,
@@ -431,7 +431,7 @@ public sealed partial class FunctionBuilder
         return new FunctionDeclaration(_address, manifest, placeholders, [.. _needs])
         {
             ReadsQuery = _readsQuery,
-            Access = new FunctionAccess([.. _access], _allowsAnonymous),
+            Endpoint = DeclareEndpoint(),
             Reads = new RequestNeeds([.. _headers], _readsUser),
         };
     }

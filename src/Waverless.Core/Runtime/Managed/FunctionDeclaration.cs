@@ -23,8 +23,8 @@ internal sealed record FunctionDeclaration(
     /// </summary>
     public RequestNeeds Reads { get; init; } = RequestNeeds.None;
 
-    /// <summary>Authorization that HTTP requests to the function need.</summary>
-    public FunctionAccess Access { get; init; } = FunctionAccess.Default;
+    /// <summary>Description of the function's HTTP endpoints.</summary>
+    public EndpointDeclaration Endpoint { get; init; } = new();
 
     /// <summary>Combines the configuration with the handler that calls the function.</summary>
     /// <param name="handler">Handler that calls the function.</param>
@@ -45,13 +45,23 @@ internal sealed record FunctionDeclaration(
             Placeholders,
             ReadsQuery || readsQuery,
             Reads.With(needs ?? RequestNeeds.None)
-        );
+        )
+        {
+            Endpoint = Endpoint,
+        };
 
     /// <summary>Creates the configuration of a function.</summary>
+    /// <param name="address">Address of the function.</param>
+    /// <param name="configure">Sets triggers, keys and limits.</param>
+    /// <param name="code">The user's delegate, whose attributes apply to HTTP requests.</param>
     /// <exception cref="ArgumentException">
     /// The address or the configuration is not valid.
     /// </exception>
-    public static FunctionDeclaration Of(string address, Action<FunctionBuilder>? configure)
+    public static FunctionDeclaration Of(
+        string address,
+        Action<FunctionBuilder>? configure,
+        Delegate? code = null
+    )
     {
         if (!FunctionAddress.TryParse(address, out var parsed))
         {
@@ -63,7 +73,7 @@ internal sealed record FunctionDeclaration(
             );
         }
 
-        var builder = new FunctionBuilder(parsed);
+        var builder = new FunctionBuilder(parsed) { Code = code };
         configure?.Invoke(builder);
         return builder.Declare();
     }

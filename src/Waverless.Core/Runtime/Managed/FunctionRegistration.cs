@@ -11,6 +11,7 @@ internal sealed class FunctionRegistration
 {
     private readonly FunctionDeclaration _declaration;
     private readonly Func<IServiceProviderIsService?, ManagedFunction> _bind;
+    private ManagedFunction? _bound;
 
     private FunctionRegistration(
         FunctionDeclaration declaration,
@@ -24,9 +25,6 @@ internal sealed class FunctionRegistration
     public FunctionAddress Address => _declaration.Address;
 
     public FunctionManifest Manifest => _declaration.Manifest;
-
-    /// <summary>Authorization that HTTP requests to the function need.</summary>
-    public FunctionAccess Access => _declaration.Access;
 
     /// <summary>
     /// Creates a registration for a delegate with any supported signature. Uses reflection.
@@ -43,12 +41,8 @@ internal sealed class FunctionRegistration
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var declared = FunctionDeclaration.Of(address, configure);
         var declaration = SensitiveMembers.AddTo(
-            declared with
-            {
-                Access = declared.Access.With(handler.Method),
-            },
+            FunctionDeclaration.Of(address, configure, handler),
             handler.Method
         );
         try
@@ -83,7 +77,7 @@ internal sealed class FunctionRegistration
             address,
             input,
             async (payload, context) => context.AnswerJson(await handler(payload, context), output),
-            SensitiveMembers.Declare(configure, handler, input, output)
+            SensitiveMembers.Declare(WithCode(handler, configure), handler, input, output)
         );
     }
 
@@ -107,7 +101,7 @@ internal sealed class FunctionRegistration
             address,
             input,
             (payload, context) => FunctionResults.OfTaskAsync(handler(payload, context)),
-            SensitiveMembers.Declare(configure, handler, input, null)
+            SensitiveMembers.Declare(WithCode(handler, configure), handler, input, null)
         );
     }
 
@@ -130,7 +124,7 @@ internal sealed class FunctionRegistration
         return ForContext(
             address,
             async context => context.AnswerJson(await handler(context), output),
-            SensitiveMembers.Declare(configure, handler, null, output)
+            SensitiveMembers.Declare(WithCode(handler, configure), handler, null, output)
         );
     }
 
@@ -148,7 +142,7 @@ internal sealed class FunctionRegistration
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var declaration = FunctionDeclaration.Of(address, configure);
+        var declaration = FunctionDeclaration.Of(address, configure, handler);
         return new FunctionRegistration(declaration, _ => declaration.Bind(handler.Invoke));
     }
 
@@ -172,8 +166,19 @@ internal sealed class FunctionRegistration
             }
         }
 
-        return _bind(known);
+        return _bound ??= _bind(known);
     }
+
+    /// <summary>Extends a configuration, so that the attributes of the user's delegate apply.</summary>
+    public static Action<FunctionBuilder> WithCode(
+        Delegate code,
+        Action<FunctionBuilder>? configure
+    ) =>
+        builder =>
+        {
+            builder.Code = code;
+            configure?.Invoke(builder);
+        };
 
     private static FunctionRegistration ForInput<TIn>(
         string address,
@@ -182,7 +187,10 @@ internal sealed class FunctionRegistration
         Action<FunctionBuilder>? configure
     )
     {
-        var declaration = FunctionDeclaration.Of(address, configure);
+        var declaration = FunctionDeclaration.Of(
+            address,
+            configure + (builder => builder.Binds(null, "", typeof(TIn), isOptional: false))
+        );
         if (declaration.Manifest.IsStartedByKeysOnly)
         {
             throw Invalid(declaration, KeyPayload.Explain(typeof(TIn)));

@@ -131,7 +131,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                     .Select(function => function.Address.Function),
             ],
         };
-        if (Array.TrueForAll(functions, one => !one.ReadsQuery && one.Needs.IsEmpty))
+        if (
+            Array.TrueForAll(
+                functions,
+                one => !one.ReadsQuery && !one.ReadsStream && one.Needs.IsEmpty
+            )
+        )
         {
             return traits;
         }
@@ -142,6 +147,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             [
                 .. functions
                     .Where(function => function.ReadsQuery)
+                    .Select(function => function.Address.Function),
+            ],
+            StreamReaders =
+            [
+                .. functions
+                    .Where(function => function.ReadsStream)
                     .Select(function => function.Address.Function),
             ],
             RequestReaders = functions

@@ -29,6 +29,9 @@ internal sealed record ManagedEnvironment(
     /// </summary>
     public bool HasClients { get; init; }
 
+    /// <summary>Services whose values functions receive from their callers. Null if there are none.</summary>
+    public Invocations.CarriedServices? Carried { get; init; }
+
     /// <summary>
     /// Executes the ASP.NET Core <c>IResult</c> values that functions return.
     /// </summary>

@@ -22,4 +22,10 @@ internal sealed record ManagedFunction(
 {
     /// <summary>Whether the signature shows that the function cannot read its payload.</summary>
     public bool IgnoresPayload { get; init; }
+
+    /// <summary>Description of the function's HTTP endpoints.</summary>
+    public EndpointDeclaration Endpoint { get; init; } = new();
+
+    /// <summary>Whether the function reads its payload while the payload arrives.</summary>
+    public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
 }

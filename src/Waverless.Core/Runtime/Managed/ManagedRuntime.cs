@@ -41,6 +41,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         )
         {
             Results = services.GetService<HostResults>() ?? new HostResults(),
+            Carried = services.GetService<Invocations.CarriedServices>(),
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
         };

@@ -43,7 +43,8 @@ internal static class WorkflowFunction
                             + $"{WorkflowLimits.ResultBytesMax}."
                     );
             },
-            SensitiveMembers.Declare(configure, code, input, output)
+            SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, output),
+            readRequest: context => ReadRequest(context, input, IsInputOptional(code))
         );
     }
 
@@ -65,7 +66,8 @@ internal static class WorkflowFunction
                 await code(flow, Read(payload, input));
                 return InvocationResult.Completed();
             },
-            SensitiveMembers.Declare(configure, code, input, null)
+            SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, null),
+            readRequest: context => ReadRequest(context, input, IsInputOptional(code))
         );
     }
 
@@ -76,11 +78,15 @@ internal static class WorkflowFunction
     /// <param name="cachedFrom">
     /// A workflow is cached in memory only if its history has at least this many items.
     /// </param>
+    /// <param name="readRequest">
+    /// Checks an HTTP request and returns the workflow's input. Null to use the payload as it is.
+    /// </param>
     public static FunctionRegistration Create(
         string address,
         WorkflowCode code,
         Action<FunctionBuilder>? configure,
-        int cachedFrom = WorkflowCache.HistoryItemsMin
+        int cachedFrom = WorkflowCache.HistoryItemsMin,
+        Func<FunctionContext, byte[]>? readRequest = null
     )
     {
         var definition = new WorkflowDefinition(code, new WorkflowCache(cachedFrom));
@@ -89,7 +95,7 @@ internal static class WorkflowFunction
             context =>
                 WorkflowInput.Of(context.Call.Event) is { } input
                     ? new WorkflowTurn(context, input, definition).RunAsync()
-                    : StartAsync(context),
+                    : StartAsync(context, readRequest),
             builder =>
             {
                 // Store no payloads in the invocation history, because the workflow's own history
@@ -101,11 +107,58 @@ internal static class WorkflowFunction
         );
     }
 
+    private static Action<FunctionBuilder> WithInput<TIn>(
+        Delegate code,
+        Action<FunctionBuilder>? configure
+    ) =>
+        FunctionRegistration.WithCode(code, configure)
+        + (builder => builder.Binds(null, "", typeof(TIn), IsInputOptional(code)));
+
+    /// <summary>Returns whether a workflow's input is nullable, or is a discard.</summary>
+    private static bool IsInputOptional(Delegate code) =>
+        code.Method.GetParameters() is [.., var input]
+        && (
+            input.Name?.Trim('_') is "" or null
+            || FunctionParameter.Of(input.ParameterType, input).IsOptional
+        );
+
+    /// <summary>
+    /// Reads and validates a request as for a function with the same input. Returns the input as UTF-8
+    /// without a byte order mark.
+    /// </summary>
+    private static byte[] ReadRequest<T>(
+        FunctionContext context,
+        JsonTypeInfo<T> type,
+        bool isOptional
+    )
+    {
+        if (typeof(T) == typeof(string))
+        {
+            return WebPayload.Utf8Of(context).ToArray();
+        }
+
+        if (context.Payload.Bytes.IsEmpty && isOptional)
+        {
+            return [];
+        }
+
+        if (PayloadJson.Read(context, type) is null && !isOptional)
+        {
+            throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
+        }
+
+        var json = WebPayload.Utf8Of(context).ToArray();
+        return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
+    }
+
     /// <summary>
     /// Starts a workflow in response to a request, a key change, a timer or an ordinary message. The
     /// invocation's payload becomes the workflow's input. Returns the id of the workflow.
     /// </summary>
-    private static async ValueTask<InvocationResult> StartAsync(FunctionContext context)
+    private static async ValueTask<InvocationResult> StartAsync(
+        FunctionContext context,
+        Func<FunctionContext, byte[]>? readRequest
+    )
     {
         await context.BufferPayloadAsync();
 
@@ -116,7 +169,9 @@ internal static class WorkflowFunction
         var message = WorkflowMessage.Start(
             context.Address.ToString(),
             id,
-            context.Payload.Bytes.ToArray()
+            readRequest is not null && WebPayload.IsRequest(context)
+                ? readRequest(context)
+                : context.Payload.Bytes.ToArray()
         );
         var batch = new KvBatch();
         WorkflowRecords.PutStarting(batch.Commit, context.Address, id, host.Records.Now);

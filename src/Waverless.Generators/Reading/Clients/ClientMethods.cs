@@ -12,7 +12,7 @@ internal static class ClientMethods
 
     /// <summary>
     /// Returns the client method that calls a function. Null if the function accepts neither HTTP
-    /// requests nor calls from other functions.
+    /// requests nor calls from other functions, or if it reads a form.
     /// </summary>
     public static ClientMethod? Read(IMethodSymbol method, FunctionMethod function, JsonTypes json)
     {
@@ -22,7 +22,10 @@ internal static class ClientMethods
             || Names.TriggerAttributes.All(name =>
                 name == Names.Function || method.Find(name) is null
             );
-        if (!isCalled)
+        var sendsForm = function.Arguments.Any(one =>
+            one.Members.Append(one).Any(part => part.Source == Argument.Form)
+        );
+        if (!isCalled || sendsForm)
         {
             return null;
         }
@@ -34,6 +37,7 @@ internal static class ClientMethods
             {
                 "string" => ("string", "CallText"),
                 "byte[]" or Names.Memory => ("byte[]", "CallBytes"),
+                _ when ReturnValueReader.IsStream(type) => ("byte[]", "CallBytes"),
                 _ when json.Contains(type) => (Names.OfNullable(type), "CallJson"),
                 _ => (Names.Result, "Call"),
             };
@@ -47,36 +51,63 @@ internal static class ClientMethods
             call == "CallJson" ? MetadataOf(type!, json) : null,
             new EquatableArray<ClientParameter>([
                 .. method
-                    .Parameters.Zip(function.Arguments, (one, argument) => (one, argument.Source))
-                    .Where(pair => pair.Source is not null)
-                    .Select(pair => Read(pair.one, pair.Source!, json)),
+                    .Parameters.Zip(
+                        function.Arguments,
+                        (one, argument) => Read(Parameter.Of(one), argument, json)
+                    )
+                    .Where(parameter => parameter.Input.Length > 0),
             ])
         );
     }
 
-    private static ClientParameter Read(IParameterSymbol parameter, string source, JsonTypes json)
+    private static ClientParameter Read(Parameter parameter, Argument argument, JsonTypes json)
     {
         var name = $"@{parameter.Name}";
+        var inputs = parameter.IsGroup
+            ? parameter.Members.Zip(
+                argument.Members,
+                (member, value) =>
+                    InputOf(member, $"{name}.@{PropertyOf(parameter, member)}", value.Source, json)
+            )
+            : [InputOf(parameter, name, argument.Source, json)];
+        return new ClientParameter(
+            Names.OfNullable(parameter.Type),
+            name,
+            parameter.HasExplicitDefaultValue ? ParameterShape.DefaultValueOf(parameter) : null,
+            string.Concat(inputs)
+        );
+    }
+
+    /// <summary>Returns the name of the property that contains the value of a group's member.</summary>
+    private static string PropertyOf(Parameter group, Parameter member) =>
+        group
+            .Type.GetMembers()
+            .OfType<IPropertySymbol>()
+            .FirstOrDefault(one => one.Name.Equals(member.Name, StringComparison.OrdinalIgnoreCase))
+            ?.Name
+        ?? member.Name;
+
+    /// <summary>Returns the call that sends a value. Empty if clients do not send the value.</summary>
+    private static string InputOf(Parameter parameter, string name, string? source, JsonTypes json)
+    {
         var known = json.Contains(parameter.Type)
             ? parameter.Type
             : ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
-        var input = source switch
+        return source switch
         {
+            null => "",
             Argument.Payload => Names.Of(parameter.Type) switch
             {
                 "string" => $".Text({name})",
                 "byte[]" or Names.Memory or Names.Sequence => $".Bytes({name})",
                 Names.Payload => $".Payload({name})",
+                Names.Stream =>
+                    $".Payload({Names.Payload}.From({Names.PipeReader}.Create({name})))",
+                Names.PipeReader => $".Payload({Names.Payload}.From({name}))",
                 _ => $".Json({name}, {MetadataOf(known, json)})",
             },
             _ => $".{source}, {name})",
         };
-        return new ClientParameter(
-            Names.OfNullable(parameter.Type),
-            name,
-            parameter.HasExplicitDefaultValue ? ParameterShape.DefaultValueOf(parameter) : null,
-            input
-        );
     }
 
     private static string MetadataOf(ITypeSymbol type, JsonTypes json) =>

@@ -97,8 +97,7 @@ public sealed class AnswerBindingTests
         Assert.Contains("cycle", result.Error, StringComparison.Ordinal);
     }
 
-    public static TheoryData<string> Unsupported =>
-        ["stream", "async sequence", "task of task", "delegate", "payload"];
+    public static TheoryData<string> Unsupported => ["pipe", "task of task", "delegate", "payload"];
 
     [Theory]
     [MemberData(nameof(Unsupported))]
@@ -106,8 +105,7 @@ public sealed class AnswerBindingTests
     {
         Delegate function = kind switch
         {
-            "stream" => () => new MemoryStream(),
-            "async sequence" => () => AsyncEnumerable.Empty<int>(),
+            "pipe" => () => new System.IO.Pipelines.Pipe().Reader,
             "task of task" => () => Task.FromResult(Task.CompletedTask),
             "delegate" => () => (Func<int>)(() => 1),
             _ => () => Payload.None,

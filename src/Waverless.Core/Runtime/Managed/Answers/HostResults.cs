@@ -2,26 +2,28 @@ using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
-/// <summary>
-/// Executes ASP.NET Core <c>IResult</c> values through a callback, because this assembly does not reference
-/// ASP.NET Core.
-/// </summary>
+/// <summary>Gives functions access to ASP.NET Core, which this assembly does not reference.</summary>
 internal sealed class HostResults
 {
-    /// <summary>
-    /// Callback that runs an <c>IResult</c> with the services of the invocation. Null if the host has
-    /// no HTTP endpoints.
-    /// </summary>
-    public Func<
-        IServiceProvider,
-        object,
-        CancellationToken,
-        ValueTask<InvocationResult>
-    >? Run { get; set; }
+    /// <summary>Null if the host has no HTTP endpoints.</summary>
+    public IWebFramework? Framework { get; set; }
+}
+
+/// <summary>Handles the parameters and return values whose types belong to ASP.NET Core.</summary>
+internal interface IWebFramework
+{
+    /// <summary>Runs an <c>IResult</c> with the services of the invocation.</summary>
+    ValueTask<InvocationResult> RunAsync(FunctionContext context, object result);
 
     /// <summary>
-    /// Callback that returns the value that an <c>IResult</c> writes as JSON. For other kinds of results,
-    /// returns the result itself. Null if the host has no HTTP endpoints.
+    /// Returns a file, all files, the whole form, or an object that is filled from the form's fields. Null
+    /// if the form has no file with the name.
     /// </summary>
-    public Func<object, (object? Value, bool IsJson)>? ContentOf { get; set; }
+    T? ReadForm<T>(FunctionContext context, string name);
+
+    /// <summary>
+    /// Returns the value that an <c>IResult</c> writes as JSON. For other kinds of results, returns the
+    /// result itself.
+    /// </summary>
+    (object? Value, bool IsJson) ContentOf(object result);
 }

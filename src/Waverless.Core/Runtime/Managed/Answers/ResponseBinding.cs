@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
+using System.Net.ServerSentEvents;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -18,12 +19,10 @@ internal static class ResponseBinding
 {
     private const string HostResult = "Microsoft.AspNetCore.Http.IResult";
 
-    private static readonly Type[] _streams =
+    private static readonly Type[] _unsupported =
     [
-        typeof(Stream),
         typeof(PipeReader),
         typeof(Payload),
-        typeof(IAsyncEnumerable<>),
         typeof(Task),
         typeof(ValueTask),
         typeof(ValueTask<>),
@@ -54,9 +53,9 @@ internal static class ResponseBinding
             : definition == typeof(ValueTask<>) ? nameof(ValueTask)
             : nameof(Value);
         var type = shape == nameof(Value) ? returned : returned.GetGenericArguments()[0];
-        if (type.GetInterfaces().Prepend(type).Any(one => one.FullName == HostResult))
+        if (FindAsyncWriter(type) is { } write)
         {
-            return Call<ResponseBinder>(nameof(Result), type);
+            return Call<ResponseBinder>(nameof(Awaited), type, write);
         }
 
         Check(type);
@@ -72,22 +71,67 @@ internal static class ResponseBinding
     private static ResponseBinder ValueTask<T>(ResponseWriter<T> write) =>
         (context, task) => FunctionResults.OfTaskAsync(context, (ValueTask<T>)task!, write);
 
-    private static ResponseBinder Result<T>() =>
+    private static ResponseBinder Awaited<T>(ResponseBinder write) =>
         async (context, returned) =>
-        {
-            var result = returned switch
-            {
-                Task<T> task => await task,
-                ValueTask<T> task => await task,
-                _ => (T?)returned,
-            };
-            return await context.AnswerResultAsync(
-                result
-                    ?? throw new InvalidOperationException(
-                        "The function returned null; expected an IResult."
-                    )
+            await write(
+                context,
+                returned switch
+                {
+                    Task<T> task => await task,
+                    ValueTask<T> task => await task,
+                    _ => returned,
+                }
             );
-        };
+
+    /// <summary>
+    /// Returns the writer of a type whose response is produced asynchronously. Otherwise null.
+    /// </summary>
+    private static ResponseBinder? FindAsyncWriter(Type type)
+    {
+        if (type.GetInterfaces().Prepend(type).Any(one => one.FullName == HostResult))
+        {
+            return static (context, result) =>
+                context.AnswerResultAsync(result ?? throw Null("an IResult"));
+        }
+
+        if (typeof(Stream).IsAssignableFrom(type))
+        {
+            return static (context, stream) => context.AnswerStreamAsync((Stream?)stream);
+        }
+
+        return ArgumentOf(type, typeof(IAsyncEnumerable<>)) is not { } item ? null
+            : ArgumentOf(item, typeof(SseItem<>)) is { } data
+                ? Call<ResponseBinder>(nameof(Events), data)
+            : Call<ResponseBinder>(nameof(Items), item);
+    }
+
+    private static ResponseBinder Items<T>()
+    {
+        var type = (JsonTypeInfo<T>)TypeOf(typeof(T));
+        return (context, items) =>
+            context.AnswerItemsAsync(
+                (IAsyncEnumerable<T>?)items ?? throw Null("a sequence"),
+                WebPayload.TypeOf(context, type)
+            );
+    }
+
+    private static ResponseBinder Events<T>()
+    {
+        var type = typeof(T) == typeof(string) ? null : (JsonTypeInfo<T>)TypeOf(typeof(T));
+        return (context, events) =>
+            context.AnswerEventsAsync(
+                (IAsyncEnumerable<SseItem<T>>?)events ?? throw Null("a sequence"),
+                type is null ? null : WebPayload.TypeOf(context, type)
+            );
+    }
+
+    private static Type? ArgumentOf(Type type, Type definition) =>
+        type.IsGenericType && type.GetGenericTypeDefinition() == definition
+            ? type.GenericTypeArguments[0]
+            : null;
+
+    private static InvalidOperationException Null(string expected) =>
+        new($"The function returned null; expected {expected}.");
 
     private static InvocationResult Write(FunctionContext context, FunctionResponse? response) =>
         response is null
@@ -136,13 +180,13 @@ internal static class ResponseBinding
             || type.IsByRefLike
             || type.IsPointer
             || typeof(Delegate).IsAssignableFrom(type)
-            || Array.Exists(_streams, stream => stream == plain || stream.IsAssignableFrom(plain))
+            || Array.Exists(_unsupported, other => other == plain || other.IsAssignableFrom(plain))
         )
         {
             throw new SignatureException(
                 $"The function returns {TypeText.Of(type)}; expected nothing, string, byte[], "
-                    + "ReadOnlyMemory<byte>, FunctionResponse, InvocationResult or a JSON-serializable type, "
-                    + "or a Task or ValueTask of one of these."
+                    + "ReadOnlyMemory<byte>, Stream, IAsyncEnumerable<T>, FunctionResponse, "
+                    + "InvocationResult or a JSON-serializable type, or a Task or ValueTask of one of these."
             );
         }
     }

@@ -8,18 +8,21 @@ namespace Waverless.Runtime.Managed;
 /// <param name="Declaration">
 /// Declaration of the parameter, with its name, attributes and default value.
 /// </param>
-internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
+/// <param name="Nullability">Whether the declaration accepts null.</param>
+internal sealed record FunctionParameter(
+    Type Type,
+    ParameterInfo Declaration,
+    NullabilityState Nullability
+)
 {
     /// <summary>
     /// Whether the parameter accepts null. True for code without nullability annotations.
     /// </summary>
-    public bool AcceptsNull { get; } =
-        new NullabilityInfoContext().Create(Declaration).WriteState is not NullabilityState.NotNull;
+    public bool AcceptsNull => Nullability is not NullabilityState.NotNull;
 
     /// <summary>Whether the parameter is nullable or has a default value.</summary>
     public bool IsOptional =>
-        Declaration.HasDefaultValue
-        || new NullabilityInfoContext().Create(Declaration).WriteState is NullabilityState.Nullable;
+        Declaration.HasDefaultValue || Nullability is NullabilityState.Nullable;
 
     /// <summary>
     /// Default value of the parameter. Null if there is none, or if it is the default value of a
@@ -42,13 +45,13 @@ internal sealed record FunctionParameter(Type Type, ParameterInfo Declaration)
         [
             .. wanted.Select(
                 (parameter, i) =>
-                    new FunctionParameter(
-                        parameter.ParameterType,
-                        first < 0 ? parameter : declared[first + i]
-                    )
+                    Of(parameter.ParameterType, first < 0 ? parameter : declared[first + i])
             ),
         ];
     }
+
+    public static FunctionParameter Of(Type type, ParameterInfo declaration) =>
+        new(type, declaration, new NullabilityInfoContext().Create(declaration).WriteState);
 
     /// <summary>Returns the parameter's name and type for use in error messages.</summary>
     public override string ToString() => $"'{Declaration.Name}' ({TypeText.Of(Type)})";

@@ -10,4 +10,7 @@ internal sealed class HostJson
 {
     /// <summary>Read-only options. Null if the host has not configured any.</summary>
     public JsonSerializerOptions? Options { get; set; }
+
+    /// <summary>Whether the parameters of HTTP requests are bound exactly as in a minimal API.</summary>
+    public bool IsStrict { get; set; }
 }

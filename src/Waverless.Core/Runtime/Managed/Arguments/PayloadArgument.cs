@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
@@ -24,12 +25,22 @@ internal static class PayloadArgument
         || type == typeof(ReadOnlySequence<byte>)
         || type == typeof(Payload);
 
+    /// <summary>Returns whether parameters of this type read the payload while it arrives.</summary>
+    public static bool IsStream(Type type) => type == typeof(Stream) || type == typeof(PipeReader);
+
     /// <summary>Creates a binder that passes the payload to the given parameter.</summary>
     /// <exception cref="SignatureException">The type cannot be deserialized from JSON.</exception>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
     public static ParameterBinder Bind(FunctionParameter parameter, FunctionManifest manifest)
     {
+        if (IsStream(parameter.Type))
+        {
+            return parameter.Type == typeof(Stream)
+                ? static context => context.OpenPayload()
+                : static context => PipeReader.Create(context.OpenPayload());
+        }
+
         if (!IsPlain(parameter.Type))
         {
             return Json(parameter, manifest);

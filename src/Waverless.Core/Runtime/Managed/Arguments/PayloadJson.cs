@@ -76,6 +76,14 @@ internal static class PayloadJson
         {
             throw InvalidPayload(context, type.Type, Describe(e, type));
         }
+        catch (NotSupportedException) when (HasSubtypes(type, []))
+        {
+            throw InvalidPayload(
+                context,
+                type.Type,
+                "an object of an abstract type must begin with its type discriminator, such as '$type'."
+            );
+        }
         finally
         {
             if (rented is not null)
@@ -87,19 +95,54 @@ internal static class PayloadJson
 
     /// <summary>
     /// Describes a JSON error and its position for external callers. Omits the exception message,
-    /// because a custom converter may have put internal details in it.
+    /// because it can quote the payload, or internal details of a custom converter.
     /// </summary>
     private static string Describe(JsonException failure, JsonTypeInfo type)
     {
-        var needed = failure.Path is null or "$"
-            ? type.Properties.Where(member => member.IsRequired).Select(member => member.Name)
-            : [];
-        var members = string.Join(", ", needed);
-        return (
-                members.Length > 0 ? $"it must have the members {members}. " : "it does not match. "
-            )
-            + $"Path: {failure.Path} | LineNumber: {failure.LineNumber} | "
+        var path = failure.Path ?? "$";
+        var subject = path == "$" ? "it" : $"the member '{path.TrimStart('$', '.')}'";
+        var target = TypeAt(type, path);
+        var needed = target?.Properties.Where(one => one.IsRequired).Select(one => one.Name);
+        var cause =
+            failure.InnerException is JsonException ? "it is not valid JSON"
+            : target is null ? $"{subject} is unknown or does not match"
+            : string.Join(", ", needed!) is { Length: > 0 } members
+                ? $"{subject} must have the members {members}"
+            : $"{subject} does not match; expected {TypeText.Of(target.Type)}";
+        return $"{cause}. Path: {failure.Path} | LineNumber: {failure.LineNumber} | "
             + $"BytePositionInLine: {failure.BytePositionInLine}.";
+    }
+
+    private static bool HasSubtypes(JsonTypeInfo type, HashSet<Type> seen) =>
+        type.PolymorphismOptions is not null
+        || type.Properties.Select(member => member.PropertyType)
+            .Append(type.ElementType)
+            .Any(content =>
+                content is not null
+                && seen.Add(content)
+                && type.Options.TryGetTypeInfo(content, out var found)
+                && HasSubtypes(found, seen)
+            );
+
+    /// <summary>Returns the type at a path such as <c>$.items[0].id</c>. Null if there is none.</summary>
+    private static JsonTypeInfo? TypeAt(JsonTypeInfo root, string path)
+    {
+        var type = root;
+        foreach (var step in path.Split(['.', '['], StringSplitOptions.RemoveEmptyEntries).Skip(1))
+        {
+            var name = step.Trim(']', '\'');
+            var next =
+                type.Properties.FirstOrDefault(one =>
+                    one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+                )?.PropertyType
+                ?? type.ElementType;
+            if (next is null || !root.Options.TryGetTypeInfo(next, out type))
+            {
+                return null;
+            }
+        }
+
+        return type;
     }
 
     /// <summary>Creates the exception for a payload that cannot be deserialized.</summary>

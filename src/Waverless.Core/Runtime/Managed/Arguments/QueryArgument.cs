@@ -13,8 +13,13 @@ internal static class QueryArgument
 {
     /// <summary>Returns whether a parameter has a name, and an enum or parsable type.</summary>
     public static bool CanBind(FunctionParameter parameter) =>
-        parameter.Declaration.Name is not null
-        && (TypeOf(parameter) is { IsEnum: true } || IsParsable(TypeOf(parameter)));
+        parameter.Declaration.Name is not null && IsSimple(TypeOf(parameter));
+
+    /// <summary>Returns whether a parameter has a name, and is an array of simple values.</summary>
+    public static bool IsArray(FunctionParameter parameter) =>
+        parameter is { Declaration.Name: not null, Type.IsSZArray: true }
+        && parameter.Type != typeof(byte[])
+        && IsSimple(parameter.Type.GetElementType()!);
 
     /// <summary>Binds a parameter to a named value of the request.</summary>
     /// <param name="parameter">The parameter.</param>
@@ -31,7 +36,7 @@ internal static class QueryArgument
         ParameterBinder? payload = null
     )
     {
-        var type = TypeOf(parameter);
+        var type = parameter.Type.GetElementType() ?? TypeOf(parameter);
         return (ParameterBinder)
             typeof(QueryArgument)
                 .GetMethod(
@@ -67,13 +72,22 @@ internal static class QueryArgument
     )
     {
         var (isOptional, substitute) = (parameter.IsOptional, parameter.Default);
+        if (parameter.Type.IsArray)
+        {
+            return context =>
+                payload is null || context.IsQueryArray(name, isOptional)
+                    ? RequestValue.ReadAll(context, part, name, parser)
+                    : payload(context);
+        }
+
         return context =>
             RequestValue.TryRead(context, part, name, parser, out var value) ? value
-            : payload is not null && (typeof(T) == typeof(string) || !WebPayload.IsAbsent(context))
-                ? payload(context)
+            : payload is not null && context.IsPayloadArgument<T>() ? payload(context)
             : isOptional ? substitute
             : throw RequestValue.Missing(context, part, name, typeof(T));
     }
+
+    private static bool IsSimple(Type type) => type.IsEnum || IsParsable(type);
 
     private static Type TypeOf(FunctionParameter parameter) =>
         Nullable.GetUnderlyingType(parameter.Type) ?? parameter.Type;

@@ -91,6 +91,12 @@ internal static class WebPayload
     public static string ArgumentOf(FunctionContext context, string? name)
     {
         var text = TextOf(context);
+        if (context.IsStrict && string.IsNullOrEmpty(name))
+        {
+            return (text.AsSpan().TrimStart() is ['"', ..] ? StringOf(text) : null)
+                ?? throw Reject(context, "cannot be read; expected a JSON string");
+        }
+
         return name is not null && IsRequest(context) && QueryValueOf(context, name) is { } member
                 ? member
             : IsJson(context) && text.AsSpan().TrimStart() is ['"', ..] ? StringOf(text) ?? text
@@ -108,9 +114,13 @@ internal static class WebPayload
     /// Returns the value of a query parameter. Null if the request does not contain the parameter.
     /// </summary>
     public static string? QueryValueOf(FunctionContext context, string name) =>
+        QueryValuesOf(context, name).FirstOrDefault();
+
+    /// <summary>Returns all values of a query parameter, in their order.</summary>
+    public static IEnumerable<string> QueryValuesOf(FunctionContext context, string name) =>
         (context.Query ?? (IsQuery(context) ? TextOf(context) : null)) is { } query
-            ? QueryValueOf(query, name)
-            : null;
+            ? QueryValuesOf(query, name, context.IsStrict)
+            : Array.Empty<string>();
 
     /// <summary>
     /// Returns whether an HTTP request has no payload to bind to a parameter. An empty payload
@@ -158,24 +168,26 @@ internal static class WebPayload
     private static bool Has(FunctionContext context, EventFlags flag) =>
         context.Call.Event is { } cause && (cause.Flags & flag) != 0;
 
-    private static string? QueryValueOf(string query, string name)
+    // By default, a name without '=' is not a parameter, because the query string can be a payload.
+    private static List<string> QueryValuesOf(string query, string name, bool isStrict)
     {
+        var values = new List<string>(1);
         foreach (var range in query.AsSpan().Split('&'))
         {
             var part = query[range];
             var equals = part.IndexOf('=', StringComparison.Ordinal);
             if (
-                equals > 0
+                (equals > 0 || (equals < 0 && isStrict))
                 && WebUtility
-                    .UrlDecode(part[..equals])
+                    .UrlDecode(equals < 0 ? part : part[..equals])
                     .Equals(name, StringComparison.OrdinalIgnoreCase)
             )
             {
-                return WebUtility.UrlDecode(part[(equals + 1)..]);
+                values.Add(equals < 0 ? "" : WebUtility.UrlDecode(part[(equals + 1)..]));
             }
         }
 
-        return null;
+        return values;
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Security.Claims;
 using Waverless.Invocations;
 
@@ -12,6 +13,8 @@ namespace Waverless.Runtime.Managed;
 [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal sealed class RequestArguments
 {
+    private const string FormType = "Microsoft.AspNetCore.Http.IForm";
+
     private readonly FunctionDeclaration _declaration;
     private readonly List<string> _route = [];
     private readonly List<string> _headers = [];
@@ -42,6 +45,9 @@ internal sealed class RequestArguments
     /// <summary>Whether a parameter is read from the query string.</summary>
     public bool ReadsQuery { get; private set; }
 
+    /// <summary>Descriptions of the parameters that were bound.</summary>
+    public List<EndpointParameter> Bound { get; } = [];
+
     /// <summary>The request headers that the parameters need, and whether they need the user.</summary>
     public RequestNeeds Needs => new([.. _headers], _readsUser);
 
@@ -62,15 +68,32 @@ internal sealed class RequestArguments
             return null;
         }
 
-        if (source is null && !IsInRoute(name))
+        var isFormType =
+            parameter.Type.FullName
+            is FormType + "File"
+                or FormType + "FileCollection"
+                or FormType + "Collection";
+        if (source is null && !isFormType && !IsInRoute(name))
         {
             return null;
         }
 
-        var part = source is null
-            ? RequestPart.Route
-            : source.Part ?? throw Unknown(parameter, source);
-        Check(parameter, part, name);
+        var part =
+            source is not null ? source.Part ?? throw Unknown(parameter, source)
+            : isFormType ? RequestPart.Form
+            : RequestPart.Route;
+        Bound.Add(new EndpointParameter(part, name, parameter.Type, parameter.IsOptional));
+        var isNamed = QueryArgument.CanBind(parameter) || QueryArgument.IsArray(parameter);
+        Check(parameter, part, name, isNamed);
+        if (!isNamed)
+        {
+            return (ParameterBinder)
+                typeof(RequestArguments)
+                    .GetMethod(nameof(BindForm), BindingFlags.Static | BindingFlags.NonPublic)!
+                    .MakeGenericMethod(parameter.Type)
+                    .Invoke(null, [name, parameter.IsOptional])!;
+        }
+
         if (part == RequestPart.Header)
         {
             _headers.Add(name);
@@ -88,11 +111,25 @@ internal sealed class RequestArguments
         QueryArgument.CanBind(parameter)
         && ParameterSource.Of(parameter.Declaration)?.Kind != ParameterSource.Body;
 
+    /// <summary>
+    /// Returns whether a parameter can be bound to the repeated values of a query parameter.
+    /// </summary>
+    public static bool IsList(FunctionParameter parameter) =>
+        QueryArgument.IsArray(parameter)
+        && ParameterSource.Of(parameter.Declaration)?.Kind != ParameterSource.Body;
+
+    private static ParameterBinder BindForm<T>(string name, bool isOptional) =>
+        context => context.GetFormArgument<T>(name, isOptional);
+
     private bool IsInRoute(string name) => _route.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private void Check(FunctionParameter parameter, RequestPart part, string name)
+    private void Check(FunctionParameter parameter, RequestPart part, string name, bool isNamed)
     {
-        if (!QueryArgument.CanBind(parameter))
+        if (
+            part == RequestPart.Route
+                ? !QueryArgument.CanBind(parameter)
+                : !isNamed && part != RequestPart.Form
+        )
         {
             throw new SignatureException(
                 $"The parameter {parameter} receives a value from the request, but its type does not "
@@ -123,6 +160,6 @@ internal sealed class RequestArguments
     ) =>
         new(
             $"The parameter {parameter} is marked [From{source.Kind}], which functions do not support; "
-                + "expected [FromRoute], [FromQuery], [FromHeader], [FromBody] or [FromServices]."
+                + "expected [FromRoute], [FromQuery], [FromHeader], [FromForm], [FromBody] or [FromServices]."
         );
 }

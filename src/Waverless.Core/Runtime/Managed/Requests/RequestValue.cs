@@ -17,19 +17,40 @@ internal static class RequestValue
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(name);
-        if (Find(context, part, name) is not { } text)
+        // Browsers send empty values for the fields that a user has left blank.
+        if (
+            Find(context, part, name) is not { } text
+            || (text.Length == 0 && typeof(T) != typeof(string))
+        )
         {
             value = default;
             return false;
         }
 
-        return parser(text, out value)
-            ? true
-            : throw Reject(
-                name,
-                $"The {Kind(part)} '{name}' of '{context.Address}' is '{text}'; expected "
-                    + $"{Expected(typeof(T))}."
-            );
+        value = Parse(context, part, name, parser, text);
+        return true;
+    }
+
+    /// <summary>Returns all values with a name. Empty if there are none.</summary>
+    /// <exception cref="InvocationRefusedException">A value cannot be parsed.</exception>
+    public static T[] ReadAll<T>(
+        FunctionContext context,
+        RequestPart part,
+        string name,
+        QueryParser<T> parser
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(name);
+        var texts = part switch
+        {
+            RequestPart.Query => WebPayload.QueryValuesOf(context, name),
+            RequestPart.Form => context.Form.ValuesOf(name),
+            _ => Find(context, part, name)
+                ?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                ?? [],
+        };
+        return [.. texts.Select(text => Parse(context, part, name, parser, text))];
     }
 
     /// <summary>
@@ -42,8 +63,14 @@ internal static class RequestValue
         Type type
     )
     {
+        if (Find(context, part, name) is { } empty)
+        {
+            return Unparsable(context, part, name, type, empty);
+        }
+
         var place =
             part == RequestPart.Header ? "headers"
+            : part == RequestPart.Form ? "form"
             : part == RequestPart.Route && context.Values?.Route is not null ? "route"
             : "query string";
         var why = WebPayload.IsRequest(context)
@@ -52,6 +79,33 @@ internal static class RequestValue
                 + "nullable to accept such calls.";
         return Reject(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {why}");
     }
+
+    private static T Parse<T>(
+        FunctionContext context,
+        RequestPart part,
+        string name,
+        QueryParser<T> parser,
+        string text
+    ) =>
+        parser(text, out var value) && !(context.IsStrict && HasOtherCase(text, value))
+            ? value
+            : throw Unparsable(context, part, name, typeof(T), text);
+
+    private static InvocationRefusedException Unparsable(
+        FunctionContext context,
+        RequestPart part,
+        string name,
+        Type type,
+        string text
+    ) =>
+        Reject(
+            name,
+            $"The {Kind(part)} '{name}' of '{context.Address}' is '{text}'; expected {Expected(type)}."
+        );
+
+    /// <summary>Returns whether the text names an enum member only if case is ignored.</summary>
+    private static bool HasOtherCase<T>(string text, T value) =>
+        value is Enum && !Enum.TryParse(typeof(T), text, ignoreCase: false, out _);
 
     private static InvocationRefusedException Reject(string name, string why) =>
         new(InvocationStatus.BadPayload, why)
@@ -69,11 +123,21 @@ internal static class RequestValue
                 route,
                 name
             ),
+            RequestPart.Form => Join(context.Form.ValuesOf(name)),
+            _ when context.IsStrict => Join(WebPayload.QueryValuesOf(context, name)),
             _ => WebPayload.QueryValueOf(context, name),
         };
 
+    private static string? Join(IEnumerable<string> values) =>
+        values.ToArray() is { Length: > 0 } all ? string.Join(',', all) : null;
+
     private static string Kind(RequestPart part) =>
-        part == RequestPart.Header ? "header" : "parameter";
+        part switch
+        {
+            RequestPart.Header => "header",
+            RequestPart.Form => "field",
+            _ => "parameter",
+        };
 
     private static string Expected(Type type) =>
         type.IsEnum ? $"one of {string.Join(", ", Enum.GetNames(type))}" : TypeText.Of(type);

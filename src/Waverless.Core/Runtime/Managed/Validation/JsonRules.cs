@@ -1,5 +1,6 @@
 using System.Collections;
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
@@ -16,6 +17,7 @@ internal sealed class JsonRules
     private static readonly ConditionalWeakTable<JsonTypeInfo, JsonRules> _known = [];
 
     private readonly List<(JsonPropertyInfo Property, ValidationAttribute[] Rules)> _members = [];
+    private readonly ValidationAttribute[] _own;
 
     private JsonRules(JsonTypeInfo type)
     {
@@ -27,6 +29,7 @@ internal sealed class JsonRules
             }
         }
 
+        _own = [.. Of(type.Type)];
         HasRules = Contains(type, []);
     }
 
@@ -53,18 +56,17 @@ internal sealed class JsonRules
 
     private static void Walk(FunctionContext context, string path, object value, JsonTypeInfo type)
     {
-        if (type.Kind == JsonTypeInfoKind.Enumerable && value is IEnumerable items)
+        // The value can have a subtype with further members and rules.
+        type =
+            value.GetType() == type.Type
+                ? type
+                : SubtypesOf(type).FirstOrDefault(one => one.Type == value.GetType()) ?? type;
+        if (ContentOf(type, type.ElementType) is { } element && Of(element).HasRules)
         {
-            if (ContentOf(type, type.ElementType) is { } element)
+            foreach (var (name, item) in ItemsOf(path, value, type))
             {
-                var index = 0;
-                foreach (var item in items)
-                {
-                    Enter(context, $"{path}[{index++}]", item, element);
-                }
+                Enter(context, name, item, element);
             }
-
-            return;
         }
 
         foreach (var (property, rules) in Of(type)._members)
@@ -72,12 +74,44 @@ internal sealed class JsonRules
             var member = property.Get!(value);
             var name = path.Length == 0 ? property.Name : $"{path}.{property.Name}";
             InputRules.Check(context, value, name, member, rules);
-            if (ContentOf(type, property.PropertyType) is { } content)
+            if (ContentOf(type, property.PropertyType) is { } content && Of(content).HasRules)
             {
                 Enter(context, name, member, content);
             }
         }
+
+        InputRules.CheckObject(context, path, value, Of(type)._own);
     }
+
+    private static IEnumerable<(string Name, object? Value)> ItemsOf(
+        string path,
+        object collection,
+        JsonTypeInfo type
+    )
+    {
+        if (type.Kind == JsonTypeInfoKind.Dictionary && collection is IDictionary entries)
+        {
+            foreach (DictionaryEntry entry in entries)
+            {
+                yield return ($"{path}[{entry.Key}]", entry.Value);
+            }
+        }
+        else if (type.Kind == JsonTypeInfoKind.Enumerable && collection is IEnumerable items)
+        {
+            var index = 0;
+            foreach (var item in items)
+            {
+                yield return ($"{path}[{index++}]", item);
+            }
+        }
+    }
+
+    /// <summary>Returns the types that a payload of a type can have, including a nullable's value.</summary>
+    private static IEnumerable<JsonTypeInfo> SubtypesOf(JsonTypeInfo type) =>
+        (type.PolymorphismOptions?.DerivedTypes.Select(derived => derived.DerivedType) ?? [])
+            .Append(Nullable.GetUnderlyingType(type.Type))
+            .Select(derived => ContentOf(type, derived))
+            .OfType<JsonTypeInfo>();
 
     private static void Enter(
         FunctionContext context,
@@ -99,14 +133,14 @@ internal sealed class JsonRules
             return false;
         }
 
-        return type.Kind == JsonTypeInfoKind.Enumerable
-            ? ContentOf(type, type.ElementType) is { } element && Contains(element, seen)
-            : type.Properties.Any(property =>
-                RulesOf(property).Any()
-                || (
-                    ContentOf(type, property.PropertyType) is { } content && Contains(content, seen)
-                )
-            );
+        return typeof(IValidatableObject).IsAssignableFrom(type.Type)
+            || Of(type.Type).Any()
+            || type.Properties.Any(property => RulesOf(property).Any())
+            || type.Properties.Select(property => property.PropertyType)
+                .Append(type.ElementType)
+                .Select(content => ContentOf(type, content))
+                .Concat(SubtypesOf(type))
+                .Any(content => content is not null && Contains(content, seen));
     }
 
     /// <summary>
@@ -115,7 +149,7 @@ internal sealed class JsonRules
     private static JsonTypeInfo? ContentOf(JsonTypeInfo type, Type? content) =>
         content is not null
         && type.Options.TryGetTypeInfo(content, out var found)
-        && found.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Enumerable
+        && found.Kind != JsonTypeInfoKind.None
             ? found
             : null;
 
@@ -124,7 +158,35 @@ internal sealed class JsonRules
     /// there is one.
     /// </summary>
     private static IEnumerable<ValidationAttribute> RulesOf(JsonPropertyInfo property) =>
-        Of(property.AttributeProvider).Concat(Of(property.AssociatedParameter?.AttributeProvider));
+        OfMember(property.AttributeProvider as MemberInfo)
+            .Concat(Of(property.AssociatedParameter?.AttributeProvider))
+            .Concat(OfBaseRecord(property));
+
+    // Unlike the method of MemberInfo, this method finds the attributes of an overridden property.
+    private static IEnumerable<ValidationAttribute> OfMember(MemberInfo? member) =>
+        member?.GetCustomAttributes<ValidationAttribute>() ?? [];
+
+    /// <summary>
+    /// Returns the attributes of the parameter with which a base record declares a property.
+    /// </summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2075",
+        Justification = "A base constructor is kept, because the derived constructor calls it."
+    )]
+    private static IEnumerable<ValidationAttribute> OfBaseRecord(JsonPropertyInfo property) =>
+        property.AttributeProvider is MemberInfo { DeclaringType: { } declaring } member
+        && (property.AssociatedParameter?.AttributeProvider as ParameterInfo)?.Member.DeclaringType
+            is { } created
+        && created != declaring
+            ? declaring
+                .GetConstructors(
+                    BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic
+                )
+                .SelectMany(constructor => constructor.GetParameters())
+                .Where(parameter => parameter.Name == member.Name)
+                .SelectMany(Of)
+            : [];
 
     private static IEnumerable<ValidationAttribute> Of(ICustomAttributeProvider? provider) =>
         provider

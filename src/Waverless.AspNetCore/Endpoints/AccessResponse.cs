@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Problems;
 
-namespace Waverless.AspNetCore.Functions;
+namespace Waverless.AspNetCore.Endpoints;
 
 /// <summary>
 /// Adds problem details to the empty 401 and 403 responses that the host's authorization returns for function
@@ -16,8 +16,7 @@ internal sealed class AccessResponse : IAuthorizationMiddlewareResultHandler
 
     /// <summary>
     /// Registers this class, unless the host has its own
-    /// <see cref="IAuthorizationMiddlewareResultHandler"/>. <c>AddWaverless</c> finds this method by
-    /// name, because the package that contains <c>AddWaverless</c> does not reference this package.
+    /// <see cref="IAuthorizationMiddlewareResultHandler"/>.
     /// </summary>
     public static void Register(IServiceCollection services)
     {

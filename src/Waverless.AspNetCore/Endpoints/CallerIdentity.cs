@@ -1,0 +1,102 @@
+using System.Security.Claims;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>Identifies the HTTP caller that idempotency keys and jobs belong to.</summary>
+/// <remarks>Stored keys and jobs contain the identity, so its format must not change.</remarks>
+internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOptions options)
+{
+    /// <summary>Distinguishes identities from the user names that earlier releases stored.</summary>
+    private const char Mark = '\u001f';
+
+    /// <summary>Claims that differ between the tokens of one user.</summary>
+    private static readonly string[] _changing =
+    [
+        "at_hash",
+        "auth_time",
+        "exp",
+        "iat",
+        "jti",
+        "nbf",
+        "nonce",
+        "sid",
+        ClaimTypes.AuthenticationInstant,
+    ];
+
+    private readonly bool _hasSignIn =
+        services.GetService<IOptions<AuthenticationOptions>>()?.Value.Schemes.Any() == true;
+
+    /// <summary>
+    /// Returns the identity of a signed-in user, or of a tenant's anonymous callers. Otherwise null.
+    /// </summary>
+    public string? OwnerOf(HttpContext context)
+    {
+        var tenant = options.TenantOf?.Invoke(context);
+        var users = context
+            .User.Identities.Where(one => one.IsAuthenticated || one.Name is not null)
+            .ToList();
+
+        // An identity without a subject, such as one that only adds roles, counts only if no other has one.
+        var parts = users.SelectMany(SubjectOf).ToList();
+        parts = parts.Count > 0 ? parts : [.. users.SelectMany(ClaimsOf)];
+        if (tenant is null && users.Count == 0)
+        {
+            return null;
+        }
+
+        var text = string.Concat(
+            parts.Prepend(tenant ?? "").Select(part => $"{part.Length}:{part}")
+        );
+        return Mark + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+
+    /// <summary>
+    /// Returns the principal of the caller's idempotency keys, and the principal that earlier releases used
+    /// if that differs.
+    /// </summary>
+    public (string? Principal, string? Former) PrincipalsOf(HttpContext context)
+    {
+        // In a host with sign-in, anonymous callers used to share their keys with users without a name.
+        var principal = OwnerOf(context) ?? (_hasSignIn ? $"{Mark}" : null);
+        return (principal, principal is null ? null : FormerNameOf(context));
+    }
+
+    /// <summary>Returns whether the caller owns a job, which an earlier release may have stored.</summary>
+    public bool Owns(HttpContext context, string owner) =>
+        owner == OwnerOf(context) || owner == FormerNameOf(context);
+
+    private static string? FormerNameOf(HttpContext context) =>
+        (context.User.Identity?.Name ?? "") is var name
+        && !name.Contains(Mark, StringComparison.Ordinal)
+            ? name
+            : null;
+
+    private static IEnumerable<string> SubjectOf(ClaimsIdentity user) =>
+        (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))
+            is { Value.Length: > 0 } subject
+            ? ["subject", IssuerOf(user, subject), subject.Value]
+            : [];
+
+    // Cookies and other local schemes have the same default issuer, but not the same users.
+    private static string IssuerOf(ClaimsIdentity user, Claim subject) =>
+        user.FindFirst("iss")?.Value
+        ?? (
+            subject.Issuer == ClaimsIdentity.DefaultIssuer
+                ? $"{Mark}{user.AuthenticationType}"
+                : subject.Issuer
+        );
+
+    private static IEnumerable<string> ClaimsOf(ClaimsIdentity user) =>
+        user
+            .Claims.Where(claim => !_changing.Contains(claim.Type))
+            .OrderBy(claim => claim.Type, StringComparer.Ordinal)
+            .ThenBy(claim => claim.Value, StringComparer.Ordinal)
+            .SelectMany(claim => new[] { claim.Type, claim.Issuer, claim.Value })
+            .Prepend(user.AuthenticationType ?? "");
+}

@@ -1,0 +1,118 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc.Filters;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>
+/// Adds the attributes of a function to its endpoint. The host's middleware then enforces them.
+/// </summary>
+internal static class EndpointMetadata
+{
+    /// <exception cref="InvalidOperationException">An attribute cannot have its effect.</exception>
+    public static void Add(
+        IEndpointConventionBuilder endpoint,
+        OwnRoute route,
+        IServiceProvider services
+    )
+    {
+        // Later metadata takes precedence.
+        var declared = route.Declared;
+        object[] metadata =
+        [
+            .. route.ReadsForm ? [new RequireAntiforgeryTokenAttribute()] : Array.Empty<object>(),
+            .. AttributesOf(declared),
+            .. declared.Metadata.Select(Translate),
+        ];
+        endpoint.WithMetadata(metadata);
+        foreach (var item in metadata)
+        {
+            Check(route, item, services);
+            if (item is IEndpointFilter filter)
+            {
+                endpoint.AddEndpointFilter(filter);
+            }
+        }
+    }
+
+    private static IEnumerable<object> AttributesOf(EndpointDeclaration declared)
+    {
+        MemberInfo?[] members = [declared.Class, declared.Method];
+        var own = members
+            .SelectMany(member => member?.GetCustomAttributes(inherit: false) ?? [])
+            .ToList();
+        var all = members.SelectMany(member =>
+            member?.GetCustomAttributes(inherit: true).Reverse() ?? []
+        );
+
+        // A base class must not open a function that asks for authorization itself.
+        var isProtected = own.Exists(IsRequirement) && !own.Exists(item => item is IAllowAnonymous);
+        return all.Where(item => !(isProtected && item is IAllowAnonymous));
+    }
+
+    private static bool IsRequirement(object item) =>
+        item is IAuthorizeData or IAuthorizationRequirementData;
+
+    private static object Translate(object item) =>
+        item switch
+        {
+            AccessRule rule => new AuthorizeAttribute
+            {
+                Policy = rule.Policy,
+                Roles = rule.Roles,
+                AuthenticationSchemes = rule.Schemes,
+            },
+            AnonymousAccess => new AllowAnonymousAttribute(),
+            _ => item,
+        };
+
+    private static void Check(OwnRoute route, object item, IServiceProvider services)
+    {
+        if (item is Attribute && IsControllerFilter(item))
+        {
+            throw route.Invalid(
+                $"has the attribute {item.GetType().Name}, which is a filter for MVC controllers and "
+                    + "would have no effect. Use an authorization policy or an IEndpointFilter instead."
+            );
+        }
+
+        if (!IsRequirement(item))
+        {
+            return;
+        }
+
+        var policies =
+            services.GetService<IAuthorizationPolicyProvider>()
+            ?? throw route.Invalid(
+                "requires authorization, which the host has not set up; call "
+                    + "'builder.Services.AddAuthorization()'."
+            );
+        if (
+            item is IAuthorizeData { Policy: { } policy }
+            && policies.GetPolicyAsync(policy) is { IsCompletedSuccessfully: true, Result: null }
+        )
+        {
+            throw route.Invalid(
+                $"requires the policy '{policy}', which does not exist; "
+                    + "expected a policy registered with AddAuthorization()."
+            );
+        }
+    }
+
+    private static bool IsControllerFilter(object item) =>
+        item
+            is (
+                    IAuthorizationFilter
+                    or IAsyncAuthorizationFilter
+                    or IActionFilter
+                    or IAsyncActionFilter
+                    or IFilterFactory
+                )
+                and not (IRequestSizeLimitMetadata or IFormOptionsMetadata or IEndpointFilter);
+}

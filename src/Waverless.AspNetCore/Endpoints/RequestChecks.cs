@@ -1,0 +1,94 @@
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Http;
+using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Management;
+using Waverless.AspNetCore.Problems;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>Rejects requests whose media type or origin a function does not accept.</summary>
+internal static class RequestChecks
+{
+    /// <summary>Rejects a request to a .NET function. Returns null if the request may run.</summary>
+    public static Task? Reject(HttpContext context, OwnRoute route)
+    {
+        var request = context.Request;
+        if (context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
+        {
+            return FunctionResponder.RejectAsync(
+                context,
+                StatusTable.BadRequest,
+                $"The request to '{route.Function}' has no valid antiforgery token."
+            );
+        }
+
+        var isWrong = route.ReadsForm
+            ? !request.HasFormContentType
+            : route is { IsStrict: true, TakesJson: true } && !IsJson(request);
+        var isSent = request.ContentType is not null || RequestBody.HasBody(context);
+        return isWrong && isSent && !WebPayload.HasNoBody(request.Method)
+            ? RejectMediaTypeAsync(context, route)
+            : null;
+    }
+
+    public static Task RejectMediaTypeAsync(HttpContext context, OwnRoute route) =>
+        FunctionResponder.RejectAsync(
+            context,
+            RequestBody.HasBody(context) || context.Request.ContentType is not null
+                ? StatusTable.MediaTypeUnsupported
+                : StatusTable.BadPayload,
+            $"'{route.Function}' does not accept the Content-Type '{context.Request.ContentType}'; expected "
+                + (
+                    route.ReadsForm
+                        ? "a form, which is multipart/form-data if it has files."
+                        : "JSON."
+                )
+        );
+
+    /// <summary>
+    /// Returns whether a page on another site may have sent the request with the user's cookie. Browsers
+    /// do not ask the host for permission if the body is a form or plain text, or if there is no body.
+    /// </summary>
+    public static bool MayBeForged(HttpContext context) =>
+        context.Request.Headers.Cookie.Count > 0
+        && context.Request.Headers.Authorization.Count == 0
+        && !IsJson(context.Request)
+        && LoopbackRules.FindSiteProblem(context.Request) is not null
+        && context.User.Identity is { IsAuthenticated: true };
+
+    /// <summary>Returns whether the function would read the payload of a request as JSON.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="route">Route of a .NET function. Null for an uploaded app.</param>
+    public static async ValueTask<bool> PassesJsonAsync(HttpContext context, OwnRoute? route)
+    {
+        var request = context.Request;
+        var hasBody = RequestBody.HasBody(context) && !WebPayload.HasNoBody(request.Method);
+        if (route is { Declared.Parameters.IsEmpty: false } && (route.Body is null || hasBody))
+        {
+            return route.TakesJson;
+        }
+
+        // The function decides how it reads the payload, so the first character must.
+        if (!hasBody)
+        {
+            return request.QueryString.Value is ['?', '{' or '[', ..];
+        }
+
+        var read = await request.BodyReader.ReadAsync();
+        var first = read.Buffer.FirstSpan is [var start, ..] ? (char)start : 'a';
+        request.BodyReader.AdvanceTo(read.Buffer.Start);
+        return first is '{' or '[' or <= ' ' or > '~';
+    }
+
+    public static Task RejectForgedAsync(HttpContext context) =>
+        FunctionResponder.RejectAsync(
+            context,
+            StatusTable.MediaTypeUnsupported,
+            "A request from another site that is signed in by a cookie must send JSON as "
+                + $"'{MediaType.Json}'."
+        );
+
+    private static bool IsJson(HttpRequest request) =>
+        request.ContentType is { } type && WebPayload.IsJson(type);
+}

@@ -1,0 +1,33 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing.Patterns;
+using Waverless.AspNetCore.Functions;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>Metadata of an endpoint whose route has parameters for the app and the function.</summary>
+/// <param name="node">The host's node.</param>
+/// <param name="segments">Number of segments of the route, without the prefix of a group.</param>
+internal sealed class SharedRoute(NodeAccess node, int segments)
+{
+    /// <summary>Returns whether a path that matches the route names a deployed function.</summary>
+    public bool AddressesFunction(RoutePattern route, PathString path)
+    {
+        var rest = path.Value.AsSpan().Trim('/');
+        for (var i = segments; i < route.PathSegments.Count; i++)
+        {
+            Take(ref rest);
+        }
+
+        var app = Take(ref rest).ToString();
+        var function = rest.IsEmpty ? null : Take(ref rest).ToString();
+        return FunctionEndpoint.Find(node.Catalog, app, function) is not null;
+    }
+
+    private static ReadOnlySpan<char> Take(ref ReadOnlySpan<char> path)
+    {
+        var end = path.IndexOf('/');
+        var segment = end < 0 ? path : path[..end];
+        path = end < 0 ? [] : path[(end + 1)..];
+        return segment;
+    }
+}

@@ -1,0 +1,72 @@
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Primitives;
+using Waverless.AspNetCore.Functions;
+using Waverless.Nodes;
+using Waverless.Runtime;
+
+namespace Waverless.AspNetCore.Endpoints;
+
+/// <summary>
+/// Adds the routes and methods of uploaded apps to the host's API descriptions, and makes ASP.NET Core
+/// create the descriptions again after a deployment.
+/// </summary>
+internal sealed class UploadedAppDescriptions(IServiceProvider services)
+    : IApiDescriptionProvider,
+        IActionDescriptorChangeProvider
+{
+    private ConfigurationReloadToken _changed = new();
+    private int _isWatching;
+
+    public int Order => 0;
+
+    public IChangeToken GetChangeToken() => _changed;
+
+    public void OnProvidersExecuting(ApiDescriptionProviderContext context)
+    {
+        var catalog = services.GetRequiredService<Node>().Catalog;
+
+        // Subscribe only now, so that deployments cost nothing in a host that does not describe its API.
+        if (Interlocked.Exchange(ref _isWatching, 1) == 0)
+        {
+            catalog.Changed += () => Interlocked.Exchange(ref _changed, new()).OnReload();
+        }
+
+        var prefixes =
+            from endpoint in services
+                .GetRequiredService<EndpointDataSource>()
+                .Endpoints.OfType<RouteEndpoint>()
+            where
+                endpoint
+                    .Metadata.GetMetadata<IExcludeFromDescriptionMetadata>()
+                    ?.ExcludeFromDescription != true
+            where endpoint.DisplayName == FunctionRoutes.NameOf(FunctionRoutes.Pattern)
+            select endpoint.RoutePattern.RawText![..^FunctionRoutes.Pattern.Length];
+        var descriptions =
+            from prefix in prefixes
+            from app in catalog.Current.Apps.Values
+            where app.Loaded.Traits.Kind != InstanceKind.Managed
+            from function in app.Functions.Values
+            from trigger in function.Manifest.Http
+            select new ApiDescription
+            {
+                HttpMethod = trigger.Method,
+                RelativePath = $"{prefix}/{function.Address}".TrimStart('/'),
+                ActionDescriptor = new ActionDescriptor
+                {
+                    RouteValues = { ["controller"] = function.Address.App },
+                    EndpointMetadata = [],
+                },
+            };
+        foreach (var description in descriptions)
+        {
+            context.Results.Add(description);
+        }
+    }
+
+    public void OnProvidersExecuted(ApiDescriptionProviderContext context) { }
+}

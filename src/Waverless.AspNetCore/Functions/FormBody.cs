@@ -1,0 +1,72 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using Waverless.Runtime;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>Converts between the forms of ASP.NET Core and the payload of a function.</summary>
+internal static class FormBody
+{
+    /// <summary>Writes the payload for a form. Ends early if the reader of the pipe has completed.</summary>
+    public static async Task WriteAsync(IFormCollection form, PipeWriter payload)
+    {
+        Exception? failure = null;
+        try
+        {
+            var fields = form.Select(entry =>
+                KeyValuePair.Create(entry.Key, entry.Value.OfType<string>().ToArray())
+            );
+            var files = form.Files.Select(file => new FormFileHead(
+                file.Name,
+                file.FileName,
+                file.Headers.ContentType,
+                file.Length
+            ));
+            await payload.WriteAsync(FormPayload.WriteHead(fields, files));
+            foreach (var file in form.Files)
+            {
+                await using var content = file.OpenReadStream();
+                await content.CopyToAsync(payload);
+            }
+        }
+        catch (IOException e)
+        {
+            failure = e;
+        }
+        finally
+        {
+            await payload.CompleteAsync(failure);
+        }
+    }
+
+    public static IFormCollection ToCollection(FormPayload form)
+    {
+        var files = new FormFileCollection();
+        foreach (var (head, content) in form.Files)
+        {
+            files.Add(
+                new FormFile(Open(content), 0, head.Length, head.Name, head.FileName)
+                {
+                    Headers = new HeaderDictionary { ["Content-Type"] = head.ContentType },
+                }
+            );
+        }
+
+        return new FormCollection(
+            form.Fields.ToDictionary(
+                entry => entry.Key,
+                entry => new StringValues(entry.Value),
+                StringComparer.OrdinalIgnoreCase
+            ),
+            files
+        );
+    }
+
+    private static MemoryStream Open(ReadOnlySequence<byte> content) =>
+        content.IsSingleSegment && MemoryMarshal.TryGetArray(content.First, out var bytes)
+            ? new MemoryStream(bytes.Array ?? [], bytes.Offset, bytes.Count, writable: false)
+            : new MemoryStream(content.ToArray(), writable: false);
+}

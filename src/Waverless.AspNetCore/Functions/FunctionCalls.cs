@@ -1,0 +1,315 @@
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Timeouts;
+using Waverless.Apps;
+using Waverless.AspNetCore.Endpoints;
+using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
+using Waverless.Runtime;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>
+/// Converts HTTP requests to calls of functions. For a small request, only the request object is
+/// allocated. Such a request completes synchronously unless it must wait for the function or the network.
+/// </summary>
+internal sealed class FunctionCalls(
+    NodeAccess node,
+    CallerIdentity callers,
+    CarriedServices? carried
+)
+{
+    /// <summary>Calls a function and writes its response.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="function">The function.</param>
+    /// <param name="trigger">Trigger that matches the request.</param>
+    /// <param name="route">Route of a .NET function. Null for an uploaded app.</param>
+    public Task RunAsync(
+        HttpContext context,
+        DeployedFunction function,
+        HttpTrigger trigger,
+        OwnRoute? route
+    )
+    {
+        var query = RequestQuery.Parse(context.Request.QueryString);
+        if (!RequestPreferences.TryRead(context.Request, out var wishes))
+        {
+            return FunctionResponder.RejectAsync(
+                context,
+                StatusTable.BadRequest,
+                $"The header '{RequestPreferences.KeyHeader}' occurs more than once; expected one."
+            );
+        }
+
+        wishes = wishes with { RespondAsync = wishes.RespondAsync && !trigger.IgnoresAsync };
+        if (wishes.RespondAsync && query.WaitForCascade)
+        {
+            return FunctionResponder.RejectAsync(
+                context,
+                StatusTable.BadRequest,
+                $"'{RequestPreferences.Async}' and 'wait=cascade' cannot be combined."
+            );
+        }
+
+        var refusal =
+            PartitionValue.RejectMissing(context, function, out var partition)
+            ?? (
+                trigger.Verb == HttpVerb.Get
+                    ? null
+                    : RequestBody.RejectTooLarge(context, function)
+                        ?? CompressedBody.RejectUnknown(context)
+            )
+            ?? (route is null ? null : RequestChecks.Reject(context, route));
+        if (refusal is not null)
+        {
+            return refusal;
+        }
+
+        if (trigger.IsCgi)
+        {
+            context.Features.Set(CgiResponse.Instance);
+        }
+
+        var call = new Call(context, function, trigger, route, query, wishes, partition);
+        return RequestChecks.MayBeForged(context) ? CheckAndRunAsync(call) : ReadAndRunAsync(call);
+    }
+
+    private async Task CheckAndRunAsync(Call call)
+    {
+        RequestBody.LiftDefaultLimit(call.Context);
+        await (
+            await RequestChecks.PassesJsonAsync(call.Context, call.Route)
+                ? RequestChecks.RejectForgedAsync(call.Context)
+                : ReadAndRunAsync(call)
+        );
+    }
+
+    private Task ReadAndRunAsync(in Call call)
+    {
+        var context = call.Context;
+        if (call.Trigger.Verb == HttpVerb.Get)
+        {
+            return RunAsync(call, call.ReadsQuery ? Payload.None : call.Query.ToPayload());
+        }
+
+        if (call.Route is { ReadsForm: true } && RequestBody.HasBody(context))
+        {
+            return ReadFormAndRunAsync(call);
+        }
+
+        var body = RequestBody.Open(context, call.Function.App.Loaded.Traits.Kind);
+        if (body.IsShortStream(context.Request) && node.Cluster is not null)
+        {
+            return ReceiveAndRunAsync(call, body.Payload);
+        }
+
+        var running = RunAsync(call, body.Payload);
+        if (!running.IsCompletedSuccessfully)
+        {
+            return ReleaseLaterAsync(running, body);
+        }
+
+        body.Release();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Buffers a short request body and then starts the call. Unlike a stream, a buffered body needs
+    /// no separate connection when the call is forwarded. It can also be resent after a node failure.
+    /// </summary>
+    private async Task ReceiveAndRunAsync(Call call, Payload stream)
+    {
+        var read = await RequestBody.ReceiveAsync(
+            call.Context,
+            call.Function,
+            stream,
+            node.DrainOver
+        );
+        await (
+            read.Rejection is { } refusal
+                ? FunctionResponder.WriteAsync(call.Context, refusal)
+                : RunAsync(call, read.Payload)
+        );
+    }
+
+    /// <summary>Lets ASP.NET Core read the form, which the host's middleware may already have done.</summary>
+    private async Task ReadFormAndRunAsync(Call call)
+    {
+        var context = call.Context;
+        var limit = Math.Min(
+            call.Function.Manifest.Limits.Body,
+            RequestBody.HostLimitOf(context) ?? long.MaxValue
+        );
+        RequestBody.SetServerLimit(context, limit);
+        IFormCollection form;
+        try
+        {
+            form = await context.Request.ReadFormAsync(context.RequestAborted);
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException)
+        {
+            var isTooLarge =
+                e is BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
+            await FunctionResponder.RejectAsync(
+                context,
+                isTooLarge ? StatusTable.PayloadTooLarge : StatusTable.BadPayload,
+                $"The form for '{call.Function.Address}' cannot be read: {e.Message}"
+            );
+            return;
+        }
+
+        // The payload is a stream, so that the node reads the files only after it has admitted the call.
+        var pipe = new Pipe();
+        var writing = FormBody.WriteAsync(form, pipe.Writer);
+        try
+        {
+            await RunAsync(call, Payload.From(pipe.Reader, context.Request.ContentType));
+        }
+        finally
+        {
+            await pipe.Reader.CompleteAsync();
+            await writing;
+        }
+    }
+
+    private Task RunAsync(in Call call, Payload payload)
+    {
+        var (context, function, wishes) = (call.Context, call.Function, call.Wishes);
+        var isPlain = !call.Query.WaitForCascade && wishes.IdempotencyKey is null;
+        var isQuick = isPlain && function.Statistics.IsShort;
+        var caller = CallCancellation.Rent(context, node.DrainOver);
+        var (principal, former) = wishes.IdempotencyKey is null
+            ? default
+            : callers.PrincipalsOf(context);
+        var request = new InvocationRequest(function.Address, payload)
+        {
+            Target = function,
+            Trigger = TriggerKind.Http,
+            WaitForCascade = call.Query.WaitForCascade,
+            PartitionKey = call.Partition,
+            IdempotencyKey = wishes.IdempotencyKey,
+            Principal = principal,
+            FormerPrincipal = former,
+            Carried = carried?.Read(context.RequestServices),
+            JobUser = wishes.RespondAsync ? callers.OwnerOf(context) : null,
+            Trace = TraceHeaders.Incoming(context),
+            HttpMethod = context.Request.Method,
+            HttpPath = context.Request.Path.Value,
+            QuickCaller = isQuick ? caller : null,
+            HttpHead = HeadOf(call, payload),
+            Values = RequestParts.Read(context, function, call.Trigger),
+            Sink = isPlain && call.Route is { MayStream: true } ? new ResponseSink(context) : null,
+        };
+        if (wishes.RespondAsync)
+        {
+            return EnqueueAsync(context, request);
+        }
+
+        if (!isQuick)
+        {
+            caller.StartMonitoring();
+        }
+
+        var running = node.Invoker.InvokeAsync(request, caller.Token);
+        if (!running.IsCompletedSuccessfully)
+        {
+            caller.StartMonitoring();
+            return RespondLaterAsync(context, request, running, caller);
+        }
+
+        caller.Return();
+        return RespondAsync(context, request, running.Result);
+    }
+
+    /// <summary>
+    /// Returns the parts of the request that the function receives in addition to the payload. A
+    /// .NET function receives the query string if it reads parameters from it, or if the request
+    /// has no body.
+    /// </summary>
+    private static HttpHead? HeadOf(in Call call, in Payload payload)
+    {
+        var traits = call.Function.App.Loaded.Traits;
+        if (traits.ReadsRequests)
+        {
+            return RequestParts.HeadOf(call.Context.Request);
+        }
+
+        var isRead =
+            traits.Kind == InstanceKind.Managed
+            && !call.Query.Rest.IsEmpty
+            && (payload is { Reader: null, Bytes.IsEmpty: true } || call.ReadsQuery);
+        return isRead ? HttpHead.OfQuery(call.Query.Rest.ToString()) : null;
+    }
+
+    private async Task EnqueueAsync(HttpContext context, InvocationRequest request)
+    {
+        var enqueued = await node.Detached.EnqueueAsync(request, context.RequestAborted);
+        await (
+            enqueued.Failure is { } failure
+                ? RespondAsync(context, request, failure)
+                : AcceptedResponse.WriteAsync(context, enqueued.Id, enqueued.Job)
+        );
+    }
+
+    private static async Task RespondLaterAsync(
+        HttpContext context,
+        InvocationRequest request,
+        ValueTask<InvocationResult> running,
+        CallCancellation caller
+    )
+    {
+        var result = await running;
+        caller.Return();
+        await RespondAsync(context, request, result);
+    }
+
+    private static Task RespondAsync(
+        HttpContext context,
+        InvocationRequest request,
+        in InvocationResult result
+    )
+    {
+        if (request.Sink is ResponseSink { HasStarted: true })
+        {
+            // The status has been sent. Only a broken connection shows that the function did not commit.
+            if (!result.IsCompleted)
+            {
+                context.Abort();
+            }
+
+            return Task.CompletedTask;
+        }
+
+        if (!result.IsCompleted)
+        {
+            // The middleware for request timeouts responds when it catches this exception.
+            context
+                .Features.Get<IHttpRequestTimeoutFeature>()
+                ?.RequestTimeoutToken.ThrowIfCancellationRequested();
+        }
+
+        return FunctionResponder.WriteAsync(context, result);
+    }
+
+    private static async Task ReleaseLaterAsync(Task running, RequestBody body)
+    {
+        await running;
+        body.Release();
+    }
+
+    private readonly record struct Call(
+        HttpContext Context,
+        DeployedFunction Function,
+        HttpTrigger Trigger,
+        OwnRoute? Route,
+        RequestQuery Query,
+        RequestPreferences Wishes,
+        string? Partition
+    )
+    {
+        /// <summary>Whether the query string contains parameters, and is never the payload.</summary>
+        public bool ReadsQuery =>
+            Route is { IsStrict: true } or { ReadsForm: true }
+            || Function.App.Loaded.Traits.QueryReaders.Contains(Function.Address.Function);
+    }
+}

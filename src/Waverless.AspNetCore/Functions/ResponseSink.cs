@@ -1,0 +1,35 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Waverless.Invocations;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>Writes the parts of a streamed response to the caller.</summary>
+internal sealed class ResponseSink(HttpContext context) : IResponseSink
+{
+    public bool HasStarted { get; private set; }
+
+    public async ValueTask WriteAsync(
+        string contentType,
+        ReadOnlyMemory<byte> part,
+        CancellationToken ct
+    )
+    {
+        var response = context.Response;
+        if (!HasStarted)
+        {
+            HasStarted = true;
+            response.ContentType = MediaType.Of(contentType, []);
+            if (contentType == MediaType.Events)
+            {
+                response.Headers.CacheControl = "no-cache,no-store";
+                context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+            }
+
+            FunctionResponder.AddHeaders(context);
+        }
+
+        await response.Body.WriteAsync(part, ct);
+        await response.Body.FlushAsync(ct);
+    }
+}

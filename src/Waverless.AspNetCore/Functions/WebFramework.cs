@@ -1,0 +1,134 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
+using Waverless.AspNetCore.Endpoints;
+using Waverless.Invocations;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.AspNetCore.Functions;
+
+/// <summary>
+/// Runs ASP.NET Core for the results and forms of functions. A function can run on another node or later
+/// than its request, so this class uses an <see cref="HttpContext"/> of its own.
+/// </summary>
+internal sealed class WebFramework : IWebFramework
+{
+    private const string Reflection = "Binding an object to a form requires reflection.";
+
+    /// <summary>
+    /// Runs a result. The response is kept in memory until the function's writes are committed, unless
+    /// it consists of server-sent events.
+    /// </summary>
+    public async ValueTask<InvocationResult> RunAsync(FunctionContext context, object result)
+    {
+        var ct = context.CancellationToken;
+        var http = new DefaultHttpContext
+        {
+            RequestServices = context.Services,
+            RequestAborted = ct,
+        };
+        var response = http.Response;
+        var type = ((result as INestedHttpResult)?.Result ?? result).GetType();
+        if (ReturnTypes.ArgumentOf(type, typeof(ServerSentEventsResult<>)) is not null)
+        {
+            await using var events = await FunctionContextStreamExtensions.OpenEventsAsync(context);
+            response.Body = events;
+            await ((IResult)result).ExecuteAsync(http);
+            return events.Result;
+        }
+
+        using var body = new MemoryStream();
+        response.Body = body;
+        await ((IResult)result).ExecuteAsync(http);
+        await response.BodyWriter.FlushAsync(ct);
+        var headers = response.Headers.Where(header => !HeaderRules.IsFraming(header.Key));
+        return InvocationResult.Completed(body.ToArray(), response.ContentType) with
+        {
+            Head = new ResponseHead(
+                response.StatusCode,
+                [
+                    .. headers.SelectMany(header =>
+                        header.Value.Select(value => KeyValuePair.Create(header.Key, value ?? ""))
+                    ),
+                ]
+            ),
+        };
+    }
+
+    public (object? Value, bool IsJson) ContentOf(object result) =>
+        result switch
+        {
+            INestedHttpResult nested => ContentOf(nested.Result),
+            IValueHttpResult json => (json.Value, true),
+            _ => (result, false),
+        };
+
+    /// <summary>
+    /// Returns whether a form parameter is an object whose members are bound by reflection.
+    /// </summary>
+    public static bool IsModel(Type type) =>
+        !(type.IsInterface || type.IsArray || type.IsValueType || type == typeof(string));
+
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2026",
+        Justification = "Native hosts do not start with a model."
+    )]
+    public T? ReadForm<T>(FunctionContext context, string name)
+    {
+        var form = FormBody.ToCollection(context.Form);
+        return typeof(T) == typeof(IFormCollection) ? (T)form
+            : typeof(T) == typeof(IFormFileCollection) ? (T)form.Files
+            : typeof(T) == typeof(IFormFile) ? (T?)form.Files.GetFile(name)
+            : typeof(T) == typeof(IReadOnlyList<IFormFile>) ? (T)form.Files.GetFiles(name)
+            : RuntimeFeature.IsDynamicCodeSupported ? FormModel<T>.Read(context, form)
+            : throw new NotSupportedException(Reflection);
+    }
+
+    /// <summary>
+    /// Fills an object from a form by calling a minimal API handler that only keeps its argument.
+    /// </summary>
+    [RequiresUnreferencedCode(Reflection)]
+    [RequiresDynamicCode(Reflection)]
+    private static class FormModel<T>
+    {
+        private static readonly RequestDelegate _bind = RequestDelegateFactory
+            .Create(
+                static void ([FromForm] T model, HttpContext http) => http.Items[typeof(T)] = model,
+                new RequestDelegateFactoryOptions { ThrowOnBadRequest = true }
+            )
+            .RequestDelegate;
+
+        public static T? Read(FunctionContext context, IFormCollection form)
+        {
+            var http = new DefaultHttpContext { RequestServices = context.Services };
+            http.Features.Set<IHttpRequestBodyDetectionFeature>(new HasBody());
+            http.Request.ContentType = "multipart/form-data";
+            http.Request.Form = form;
+
+            // The handler completes synchronously, because the form is in memory.
+            if (_bind(http).Exception?.InnerException is { } failure)
+            {
+                throw new InvocationRefusedException(
+                    InvocationStatus.BadPayload,
+                    $"The form for '{context.Address}' does not match {TypeText.Of(typeof(T))}: "
+                        + failure.Message
+                );
+            }
+
+            var model = (T?)http.Items[typeof(T)];
+            JsonRules.Check(context, model, JsonSerializerOptions.Web.GetTypeInfo(typeof(T)));
+            return model;
+        }
+    }
+
+    private sealed class HasBody : IHttpRequestBodyDetectionFeature
+    {
+        public bool CanHaveBody => true;
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.Json;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Waverless.AspNetCore.Endpoints;
+using Waverless.AspNetCore.Functions;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.AspNetCore;
+
+/// <summary>Connects the node with the services of ASP.NET Core.</summary>
+internal static class WebServices
+{
+    /// <summary>
+    /// Adds the services that the endpoints need. <c>AddWaverless</c> finds this method by name, because
+    /// the package that contains <c>AddWaverless</c> does not reference this package.
+    /// </summary>
+    public static void Register(IServiceCollection services)
+    {
+        AccessResponse.Register(services);
+        services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());
+        services.AddSingleton<MatcherPolicy>(new PlainPathPolicy());
+        services.AddSingleton(provider => new UploadedAppDescriptions(provider));
+        services.AddSingleton<IApiDescriptionProvider>(provider =>
+            provider.GetRequiredService<UploadedAppDescriptions>()
+        );
+        services.AddSingleton<IActionDescriptorChangeProvider>(provider =>
+            provider.GetRequiredService<UploadedAppDescriptions>()
+        );
+    }
+
+    /// <summary>Lets functions use the host's JSON options, results and forms.</summary>
+    public static void Share(IServiceProvider services, WaverlessHttpOptions options)
+    {
+        if (services.GetService<HostResults>() is { } results)
+        {
+            results.Framework = new WebFramework();
+        }
+
+        if (services.GetService<HostJson>() is not { } json)
+        {
+            return;
+        }
+
+        json.IsStrict = options.StrictBinding;
+        if (
+            services.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is
+            { TypeInfoResolver: not null } own
+        )
+        {
+            // Type metadata is cached only for read-only options.
+            json.Options = new JsonSerializerOptions(own);
+            json.Options.MakeReadOnly();
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.Net.ServerSentEvents;
+using System.Security.Claims;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.RateLimiting;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore;
+using Waverless.EndToEnd.Endpoints;
+using Waverless.Hosting;
+using Waverless.Runtime;
+
+namespace Waverless.EndToEnd.Guides;
+
+/// <summary>The code of docs/endpoints.md.</summary>
+public sealed class EndpointsGuide
+{
+    [Fact]
+    public async Task The_functions_respond_as_the_guide_says()
+    {
+        await using var host = await WebHost.StartAsync(
+            Add,
+            builder =>
+            {
+                WebHost.AddSignIn(builder);
+                builder.Services.AddRateLimiter(o =>
+                    o.AddFixedWindowLimiter(
+                        "search",
+                        limit => (limit.PermitLimit, limit.Window) = (1, TimeSpan.FromDays(1))
+                    )
+                );
+            },
+            app =>
+            {
+                app.UseRateLimiter();
+                app.Use(
+                    (http, next) =>
+                    {
+                        http.RequestServices.GetRequiredService<CurrentTenant>().Id =
+                            http.User.FindFirstValue("tenant");
+                        return next(http);
+                    }
+                );
+            },
+            Configure
+        );
+
+        Assert.Equal(
+            "200 tea",
+            $"{await host.SendAsync("GET /shop/find?text=tea", null, "User: sub=1")}"
+        );
+        Assert.Equal(
+            503,
+            (await host.SendAsync("GET /shop/find?text=tea", null, "User: sub=1")).Status
+        );
+        Assert.Equal(
+            "200 north",
+            $"{await host.SendAsync("GET /shop/tenant", null, "User: tenant=north")}"
+        );
+        Assert.Equal(
+            200,
+            (await host.SendAsync("PUT /films/7", WebHost.Content("film", "video/mp4"))).Status
+        );
+        Assert.Equal(
+            "200 data: 2\n\ndata: 1\n\n",
+            $"{await host.SendAsync("GET /films/countdown?from=2")}"
+        );
+    }
+
+    private static void Configure(WaverlessHttpOptions options)
+    {
+        options.ConfigureEndpoint("shop/find", endpoint => endpoint.WithName("Find"));
+        options.SeparateTenants(http => http.User.FindFirstValue("tenant"));
+    }
+
+    private static void Add(IWaverlessBuilder waverless)
+    {
+        waverless.AddFunction(
+            "shop/find",
+            [Authorize, EnableRateLimiting("search")]
+            (string text) => text
+        );
+        waverless.Services.AddScoped<CurrentTenant>();
+        waverless.CarryScoped<CurrentTenant>("tenant", now => now.Id, (now, id) => now.Id = id);
+        waverless.AddFunction("shop/tenant", (CurrentTenant tenant) => tenant.Id);
+        waverless
+            .AddFunction(
+                "films/store",
+                (int id, Stream body, FunctionContext context) =>
+                    context.SetBlobAsync($"film_{id}", body),
+                f => f.Http(Apps.HttpVerb.Put, "{id:int}").Writes("film_{}").Body(1 << 30)
+            )
+            .AddFunction("films/countdown", Countdown);
+    }
+
+    private static async IAsyncEnumerable<SseItem<int>> Countdown(int from)
+    {
+        for (var left = from; left > 0; left--)
+        {
+            yield return new SseItem<int>(left);
+            await Task.Delay(100);
+        }
+    }
+
+    private sealed class CurrentTenant
+    {
+        public string? Id { get; set; }
+    }
+}
