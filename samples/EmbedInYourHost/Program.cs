@@ -23,7 +23,7 @@ app.MapGet("/", () => "my own home page");
 app.MapFallback((HttpContext context) => $"my own fallback for {context.Request.Path}");
 
 // New: functions get their own routes, such as /pricing/quote, and endpoints can call them.
-app.MapWaverless();
+app.MapWaverless(options => options.StrictBinding = true);
 app.MapGet(
     "/offers/{item}",
     async (string item, int count, IFunctionInvoker functions, CancellationToken ct) =>

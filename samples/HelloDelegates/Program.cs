@@ -26,7 +26,11 @@ builder.Services.AddWaverless(waverless =>
 await using var app = builder.Build();
 
 // Lets you manage the sample from this machine without an API key. The default is read-only.
-app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
+app.MapWaverless(options =>
+{
+    options.StrictBinding = true;
+    options.LoopbackRole = ManagementRole.Deploy;
+});
 await app.StartAsync();
 
 var passed = await Tour.RunAsync(new Uri(app.Urls.First()));

@@ -36,7 +36,7 @@ builder.Services.AddWaverless(waverless =>
 );
 
 await using var app = builder.Build();
-app.MapWaverless();
+app.MapWaverless(options => options.StrictBinding = true);
 
 // An endpoint of the host that calls a function with a typed client.
 app.MapPost(
@@ -73,7 +73,7 @@ static async Task<bool> CheckAsync(Uri address)
     await OrderAsync(http, "/shop/order?wait=cascade");
     passed &= Checks.Show(
         "a delegate triggered by the write of a key",
-        await http.GetStringAsync("/shop/bill_of?7"),
+        await http.GetStringAsync("/shop/bill_of?id=7"),
         "7.0"
     );
     passed &= Checks.Show(

@@ -31,7 +31,11 @@ builder.Services.AddWaverless(waverless =>
 await using var app = builder.Build();
 
 // Lets you manage the sample from this machine without an API key. The default is read-only.
-app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
+app.MapWaverless(options =>
+{
+    options.StrictBinding = true;
+    options.LoopbackRole = ManagementRole.Deploy;
+});
 await app.StartAsync();
 
 // Host code can read and write the keys of the functions.
@@ -54,7 +58,7 @@ if (check)
 const string Order = """{"id":"1","item":"tea","count":2,"mail":"ann@example.org"}""";
 var address = app.Urls.First();
 Console.WriteLine($"Listening on {address}; Ctrl+C stops. Try:");
-Console.WriteLine($"  curl {address}/orders/place -H 'Idempotency-Key: 1' -d '{Order}'");
+Console.WriteLine($"  curl {address}/orders/place -H 'Idempotency-Key: 1' --json '{Order}'");
 Console.WriteLine($"  curl {address}/orders/last_report");
 await app.WaitForShutdownAsync();
 return 0;

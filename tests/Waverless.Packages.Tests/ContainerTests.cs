@@ -21,10 +21,13 @@ public sealed class ContainerTests(Containers containers, Templates templates)
 
         await using var published = await containers.RunAsync("oci-archive:boxed.tar", database);
         var built = await containers.RunAsync("localhost/boxed", database);
-        Assert.Equal("A7 is yours for 15 minutes", await built.PostAsync("/seats/reserve", "A7"));
+        Assert.Equal(
+            "A7 is yours for 15 minutes",
+            await built.PostAsync("/seats/reserve?seat=A7", "")
+        );
         await built.DisposeAsync();
 
-        Assert.Equal("A7 is taken", await published.PostAsync("/seats/reserve", "A7"));
+        Assert.Equal("A7 is taken", await published.PostAsync("/seats/reserve?seat=A7", ""));
     }
 
     /// <summary>Makes an image without a Dockerfile.</summary>

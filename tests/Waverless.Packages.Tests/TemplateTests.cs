@@ -87,5 +87,5 @@ public sealed class TemplateTests(Feed feed, Templates templates) : IClassFixtur
     }
 
     private static Task<string> ReserveAsync(RunningHost host) =>
-        host.PostAsync("/seats/reserve", "A7");
+        host.PostAsync("/seats/reserve?seat=A7", "");
 }

@@ -85,4 +85,4 @@ touch "$folder/updated"
 wait "$requests"
 
 play "$playbooks/remove.yml" --limit 10.99.0.3
-"${inside[@]}" curl --silent --fail --data C3 --header 'Content-Type: text/plain' http://10.99.0.4/seats/reserve
+"${inside[@]}" curl --silent --fail --data '' 'http://10.99.0.4/seats/reserve?seat=C3'

@@ -16,13 +16,13 @@ def send(caller):
     for number in itertools.count():
         if os.path.exists(end):
             return
-        body = f"seat-{caller}-{number}".encode()
+        seat = f"seat-{caller}-{number}"
         # The balancer repeats a POST only if it has an idempotency key.
-        headers = {"Content-Type": "text/plain", "Idempotency-Key": body.decode()}
-        request = urllib.request.Request(url, body, headers)
+        headers = {"Idempotency-Key": seat}
+        request = urllib.request.Request(f"{url}?seat={seat}", b"", headers)
         try:
             with urllib.request.urlopen(request, timeout=60) as response:
-                results[response.read() == body + b" is yours for 15 minutes"] += 1
+                results[response.read().decode() == f"{seat} is yours for 15 minutes"] += 1
         except urllib.error.HTTPError as error:
             results[False] += 1
             print(error.code, error.read().decode(), flush=True)

@@ -4,5 +4,5 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMailServer, ConsoleMailServer>();
 builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
 var app = builder.Build();
-app.MapWaverless();
+app.MapWaverless(options => options.StrictBinding = true);
 app.Run();

@@ -8,7 +8,7 @@ namespace Company.Host;
 [Functions("seats")]
 public sealed class SeatFunctions(ILogger<SeatFunctions> logger)
 {
-    /// <summary>Runs for each request to POST /seats/reserve.</summary>
+    /// <summary>Runs for each request to POST /seats/reserve?seat=A7.</summary>
     [HttpTrigger(HttpVerb.Post), Reads("reserved_{*}"), Writes("reserved_{*}")]
     public async Task<string> ReserveAsync(string seat, FunctionContext context)
     {
