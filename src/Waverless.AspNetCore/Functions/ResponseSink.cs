@@ -23,6 +23,7 @@ internal sealed class ResponseSink(HttpContext context) : IResponseSink
             if (contentType == MediaType.Events)
             {
                 response.Headers.CacheControl = "no-cache,no-store";
+                response.Headers.ContentEncoding = "identity";
                 context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
             }
 

@@ -46,6 +46,13 @@ internal sealed class WebFramework : IWebFramework
         response.Body = body;
         await ((IResult)result).ExecuteAsync(http);
         await response.BodyWriter.FlushAsync(ct);
+
+        // Results such as CreatedAtRoute prepend the scheme and host of the request, which are empty here.
+        if (response.Headers.Location.ToString() is [':', '/', '/', .. var relative])
+        {
+            response.Headers.Location = relative;
+        }
+
         var headers = response.Headers.Where(header => !HeaderRules.IsFraming(header.Key));
         return InvocationResult.Completed(body.ToArray(), response.ContentType) with
         {

@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,6 +52,50 @@ public sealed class InputTests
                 $"{await host.SendAsync(request.Replace(" ", $" /{app}/", StringComparison.Ordinal))}"
             );
         }
+    }
+
+    [Fact]
+    public async Task Results_keep_their_status_and_location()
+    {
+        await using var host = await WebHost.StartAsync(
+            w =>
+                w.AddFunction(
+                        "a/find",
+                        object (int id) => id == 1 ? new Parcel("Ada", 1) : Results.NotFound()
+                    )
+                    .AddFunction("a/add", () => Results.CreatedAtRoute("Parcel", new { id = 3 })),
+            use: app => app.MapGet("/parcels/{id}", (int id) => id).WithName("Parcel")
+        );
+
+        Assert.Equal(
+            """200 {"to":"Ada","weight":1}""",
+            $"{await host.SendAsync("GET /a/find?id=1")}"
+        );
+        Assert.Equal(404, (await host.SendAsync("GET /a/find?id=2")).Status);
+        Assert.Equal("/parcels/3", (await host.SendAsync("POST /a/add")).Headers["Location"]);
+    }
+
+    [Theory]
+    [InlineData("groups")]
+    [InlineData("code")]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task A_sensitive_member_of_a_group_is_masked_under_its_name_in_the_request(
+        string app
+    )
+    {
+        await using var host = await WebHost.StartAsync(
+            w => w.AddGroupFunctions().AddFunction("code/open", GroupFunctions.Open),
+            http: options => options.DetailedErrors = true
+        );
+
+        var reply = await host.SendAsync(
+            $"GET /{app}/open",
+            null,
+            "X-Key: first-secret",
+            "X-Pin: other-secret"
+        );
+
+        Assert.Contains("Key = ***, Pin = ***", reply.Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -224,3 +269,16 @@ public sealed class InputTests
 
 [FunctionClient(typeof(OracleHandlers))]
 internal sealed partial class OracleClient;
+
+internal sealed record Keys(
+    [property: Sensitive] [FromHeader(Name = "X-Key")] string Key,
+    [property: FromHeader(Name = "X-Pin")] [Sensitive] string Pin
+);
+
+[Functions("groups")]
+internal static class GroupFunctions
+{
+    [Function]
+    public static string Open([AsParameters] Keys keys) =>
+        throw new InvalidDataException($"{keys}");
+}

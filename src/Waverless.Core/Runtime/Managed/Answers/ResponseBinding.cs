@@ -88,7 +88,21 @@ internal static class ResponseBinding
     /// </summary>
     private static ResponseBinder? FindAsyncWriter(Type type)
     {
-        if (type.GetInterfaces().Prepend(type).Any(one => one.FullName == HostResult))
+        if (type == typeof(object))
+        {
+            // A lambda whose branches return different types has this return type.
+            var write = Writer<object?>();
+            return (context, value) =>
+                value switch
+                {
+                    not null when IsHostResult(value.GetType()) => context.AnswerResultAsync(value),
+                    FunctionResponse response => new(Write(context, response)),
+                    string text when context.IsStrict => new(context.AnswerText(text)),
+                    _ => new(write(context, value)),
+                };
+        }
+
+        if (IsHostResult(type))
         {
             return static (context, result) =>
                 context.AnswerResultAsync(result ?? throw Null("an IResult"));
@@ -104,6 +118,9 @@ internal static class ResponseBinding
                 ? Call<ResponseBinder>(nameof(Events), data)
             : Call<ResponseBinder>(nameof(Items), item);
     }
+
+    private static bool IsHostResult(Type type) =>
+        type.FullName == HostResult || type.GetInterface(HostResult) is not null;
 
     private static ResponseBinder Items<T>()
     {

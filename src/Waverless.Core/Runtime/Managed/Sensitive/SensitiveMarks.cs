@@ -22,11 +22,20 @@ internal static class SensitiveMarks
     {
         var members = AncestorsOf(type).SelectMany(MembersOf).ToList();
         var parameters = members.OfType<ConstructorInfo>().SelectMany(one => one.GetParameters());
-        return members
+        var marked = members
             .Where(IsMarked)
             .Select(NameOf)
-            .Concat(parameters.Where(IsMarked).SelectMany(NamesOf))
-            .Concat(members.Where(IsMarked).SelectMany(one => AliasesIn(one.CustomAttributes)))
+            .Concat(parameters.Where(IsMarked).Select(one => one.Name ?? ""))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+        // A record can have the mark on a property and another name on the parameter, or the reverse.
+        return marked
+            .Concat(parameters.Where(one => marked.Contains(one.Name ?? "")).SelectMany(NamesOf))
+            .Concat(
+                members
+                    .Where(one => marked.Contains(NameOf(one)))
+                    .SelectMany(one => AliasesIn(one.CustomAttributes))
+            )
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
     }
 
