@@ -57,7 +57,7 @@ internal sealed class MethodReader(
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(parameters.RequiredServices)
-            .Concat(reader.IsHttp ? [DeclaredBy()] : [])
+            .Concat(reader.IsHttp ? [DeclaredBy(method)] : [])
             .Distinct();
         return new FunctionMethod(
             $"{app}/{function}",
@@ -71,14 +71,16 @@ internal sealed class MethodReader(
 
     /// <summary>
     /// Returns the builder call that passes the method, whose attributes the host reads. The constant
-    /// arguments make a trimmer keep those attributes.
+    /// arguments make a trimmer keep those attributes. The overridden methods are passed first, only so
+    /// that their attributes are kept too.
     /// </summary>
-    private string DeclaredBy()
+    private static string DeclaredBy(IMethodSymbol method)
     {
         const string Flags = "global::System.Reflection.BindingFlags";
         var types = method.Parameters.Select(one => $"typeof({Names.Of(one.Type)})");
         var kind = method.IsStatic ? "Static" : "Instance";
-        return $".DeclaredBy(typeof({Names.Of(method.ContainingType)})"
+        return (method.OverriddenMethod is { } overridden ? DeclaredBy(overridden) : "")
+            + $".DeclaredBy(typeof({Names.Of(method.ContainingType)})"
             + $".GetMethod({Names.Literal(method.Name)}, 0, "
             + $"{Flags}.{kind} | {Flags}.Public | {Flags}.NonPublic | {Flags}.DeclaredOnly, "
             + $"null, new global::System.Type[] {{ {string.Join(", ", types)} }}, null))";
