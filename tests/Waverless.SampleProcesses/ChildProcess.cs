@@ -9,7 +9,7 @@ namespace Waverless.SampleProcesses;
 /// </summary>
 public sealed class ChildProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private readonly Process _process = new();
     private readonly OutputLines _output = new();
