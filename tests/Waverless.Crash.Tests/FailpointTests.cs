@@ -10,6 +10,7 @@ namespace Waverless.Crash;
 /// a few places), WAVERLESS_FAILPOINT_PLACES a comma-separated list of places, WAVERLESS_KILLS the
 /// number of random kills, and WAVERLESS_CRASH_SEED the random seed.
 /// </summary>
+[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;
@@ -24,7 +25,6 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
     public async Task Whatever_step_is_interrupted_nothing_is_lost_and_nothing_happens_twice()
     {
         var hits = CrashSettings.Get("WAVERLESS_FAILPOINT_HITS", 0);

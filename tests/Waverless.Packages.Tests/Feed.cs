@@ -99,6 +99,9 @@ public sealed class Feed : IAsyncLifetime
             </configuration>
             """
         );
+
+        // Installed once, because an installation removes the templates that other tests are using.
+        await Commands.RunAsync(Folder, "dotnet", "new", "install", "Waverless.Templates");
     }
 
     public ValueTask DisposeAsync()
