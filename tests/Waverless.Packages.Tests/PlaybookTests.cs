@@ -6,6 +6,10 @@ public sealed class PlaybookTests(Templates templates) : IClassFixture<Templates
     [FullRunFact]
     public async Task Hosts_are_installed_updated_without_a_failed_request_and_removed()
     {
+        Assert.SkipWhen(
+            Environment.GetEnvironmentVariable("WAVERLESS_TEST_PLAYBOOKS") is null,
+            "Runs only with WAVERLESS_TEST_PLAYBOOKS=1, as in .ci/deep."
+        );
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "Namespaces need root.");
         Assert.SkipWhen(PostgresServer.WhyMissing is not null, PostgresServer.WhyMissing ?? "");
         Assert.SkipUnless(
