@@ -427,7 +427,14 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
             return;
         }
 
-        Report(WorkKind.Load, partition, failure);
+        // The database rejects the load of a shard that has just moved, before this node learns of the move.
+        var isRejected =
+            failure is StorageException { Error: StorageError.Unavailable, InnerException: null };
+        if (!isRejected || FailureOf(partition).Attempts >= 3)
+        {
+            Report(WorkKind.Load, partition, failure);
+        }
+
         lock (_gate)
         {
             _failed[partition] = (

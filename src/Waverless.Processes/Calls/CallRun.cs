@@ -69,11 +69,8 @@ internal sealed class CallRun(
             );
             var result = await running.Response;
             running.NotifyResumed();
-            var isLate = call.Deadline.Remaining(time) == TimeSpan.Zero;
-            if (running.IsCancelled || (isLate && result.Status != Status.Completed))
+            if (running.IsCancelled || IsLate(result.Status))
             {
-                // A failure after the deadline counts as a cancellation, because a function that checks its
-                // own deadline may stop slightly before the node cancels it.
                 throw new OperationCanceledException();
             }
 
@@ -94,6 +91,14 @@ internal sealed class CallRun(
             connection.End(running);
         }
     }
+
+    /// <summary>
+    /// Returns whether a function has failed because of its deadline. A function that checks the deadline
+    /// itself can stop before the node cancels it, and its timer can fire a few milliseconds early.
+    /// </summary>
+    private bool IsLate(Status status) =>
+        status != Status.Completed
+        && call.Deadline.Remaining(time).TotalMilliseconds <= (status == Status.Cancelled ? 50 : 0);
 
     /// <summary>
     /// Cancels the function. If an event started the function, the call waits until the function has
