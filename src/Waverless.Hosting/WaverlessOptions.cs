@@ -209,6 +209,13 @@ public sealed class WaverlessOptions
     /// <value>Default: QUIC if the machine supports it, otherwise TCP with TLS 1.3.</value>
     public TransportKind Transport { get; set; } = TransportKind.Automatic;
 
+    /// <summary>
+    /// Time without a response after which the connection to another node is closed, and its calls fail.
+    /// Raise it if nodes can stall, for example on machines with few processors.
+    /// </summary>
+    /// <value>Default: 2 s. From 1 s to 1 min.</value>
+    public TimeSpan PeerTimeout { get; set; } = new TransportLimits().DeadAfter;
+
     /// <summary>Scheduler that selects the node for functions that can run on any node.</summary>
     /// <value>Default: <c>adaptive</c>. See <see cref="SchedulerNames"/>.</value>
     public string Scheduler { get; set; } = SchedulerNames.Adaptive;

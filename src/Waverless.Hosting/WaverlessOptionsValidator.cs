@@ -69,6 +69,11 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, nameof(options.DeadLetterBytesMax), options.DeadLetterBytesMax, Range);
         }
 
+        if (options.PeerTimeout.TotalSeconds is < 1 or > 60)
+        {
+            Add(defects, nameof(options.PeerTimeout), options.PeerTimeout, "00:00:01 to 00:01:00");
+        }
+
         CheckHistory(defects, options);
         var retention = options.IdempotencyRetention;
         if (retention < KeyRetentionMin || retention > KeyRetentionMax)

@@ -19,7 +19,7 @@ public abstract class ClusterLoadContract
     [FullRunFact]
     public async Task Redeploys_under_traffic_cost_no_request_and_mix_no_versions()
     {
-        await using var cluster = await StartAsync(Nodes);
+        await using var cluster = await StartAsync(Nodes, ProcessCluster.Patient);
         var tally = new Tally();
         var (app, book) = (new VersionedApp(tally), new LedgerBook(tally));
         await app.DeployAsync(cluster.Master, 1);
@@ -67,7 +67,7 @@ public abstract class ClusterLoadContract
     [FullRunFact]
     public async Task A_node_joins_by_token_and_leaves_again_under_load_and_no_request_fails()
     {
-        await using var cluster = await StartAsync(nodes: 3);
+        await using var cluster = await StartAsync(nodes: 3, ProcessCluster.Patient);
         var tally = new Tally();
         var (app, book) = (new VersionedApp(tally), new LedgerBook(tally));
         await app.DeployAsync(cluster.Master, 1);
@@ -125,10 +125,10 @@ public abstract class ClusterLoadContract
         await cluster.UntilSeenAsync(node, "alive");
     }
 
-    private Task<ProcessCluster> StartAsync(int nodes)
+    private Task<ProcessCluster> StartAsync(int nodes, params string[] settings)
     {
         Assert.SkipWhen(Missing is not null, Missing ?? "");
-        return ProcessCluster.StartAsync(Transport, NodePlace.OnLoopback(nodes));
+        return ProcessCluster.StartAsync(Transport, NodePlace.OnLoopback(nodes), settings);
     }
 
     private static void Tell(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);

@@ -12,16 +12,21 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>API key for the management API, also from other addresses.</summary>
     public const string ApiKey = "test-key";
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly string _transport;
+    /// <summary>
+    /// Setting for tests in which no request may fail. All nodes and the load share the processors of one
+    /// machine, so a node can stall for longer than the default allows.
+    /// </summary>
+    public const string Patient = "--Waverless:PeerTimeout=00:00:20";
 
-    private ProcessCluster(string transport, IReadOnlyList<NodePlace> places)
+    private readonly TemporaryFolder _folder = new();
+    private readonly string[] _settings;
+
+    private ProcessCluster(string transport, IReadOnlyList<NodePlace> places, string[] settings)
     {
-        _transport = transport;
+        _settings = [$"--ApiKey={ApiKey}", $"--Waverless:Transport={transport}", .. settings];
         List<string> shared =
         [
-            $"--ApiKey={ApiKey}",
-            $"--Waverless:Transport={transport}",
+            .. _settings,
             $"--Waverless:CertificateFolder={Certificates}",
             "--Waverless:Nodes:1:Spec:1=meta",
             $"--Waverless:JoinPort={FreePorts.Find()}",
@@ -53,11 +58,16 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     public static async Task<ProcessCluster> StartAsync(
         string transport,
-        IReadOnlyList<NodePlace>? places = null
+        IReadOnlyList<NodePlace>? places = null,
+        params string[] settings
     )
     {
         NodeLog.Expect(Faults.Peers);
-        var cluster = new ProcessCluster(transport, places ?? NodePlace.OnLoopback(Count));
+        var cluster = new ProcessCluster(
+            transport,
+            places ?? NodePlace.OnLoopback(Count),
+            settings
+        );
         try
         {
             // Creates the certificates here, because nodes do that themselves only on the loopback
@@ -98,8 +108,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         var node = new ProcessNode(
             new NodePlace(id, "127.0.0.1", port),
             [
-                $"--ApiKey={ApiKey}",
-                $"--Waverless:Transport={_transport}",
+                .. _settings,
                 $"--Waverless:DataFolder={folder}",
                 $"--Waverless:CertificateFolder={Path.Combine(folder, "certificates")}",
                 $"--Waverless:Join:Address={invitation.GetProperty("address").GetString()}",

@@ -130,6 +130,7 @@ internal sealed class ClusterSetup(
                 Listen = new IPEndPoint(AddressOf(self), self.Address.Port),
                 AdvertisedHost = self.Address.Host,
                 Kind = options.Transport,
+                Limits = new TransportLimits { DeadAfter = options.PeerTimeout },
                 Time = time,
                 Meters = meters,
                 Logger = loggers.CreateLogger("Waverless.Transport"),
