@@ -25,7 +25,11 @@ internal static class ShopHost
         await using var app = builder.Build();
         // Lets you manage the sample from this machine without an API key. The default is
         // read-only.
-        app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
+        app.MapWaverless(options =>
+        {
+            options.LoopbackRole = ManagementRole.Deploy;
+            options.StrictBinding = true;
+        });
         await app.StartAsync();
         Console.WriteLine(Ready + app.Urls.First());
         await app.WaitForShutdownAsync();

@@ -52,7 +52,11 @@ internal static class NodeProcess
         await using var app = builder.Build();
         // Lets you manage the sample from this machine without an API key. The default is
         // read-only.
-        app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
+        app.MapWaverless(options =>
+        {
+            options.LoopbackRole = ManagementRole.Deploy;
+            options.StrictBinding = true;
+        });
         app.MapGet("/ran", counts.Tell);
         app.MapPost("/stock", FillStockAsync);
         app.MapGet("/stock", TellStockAsync);

@@ -23,7 +23,11 @@ builder.Services.AddWaverless(waverless =>
 await using var app = builder.Build();
 
 // Lets you manage the sample from this machine without an API key. The default is read-only.
-app.MapWaverless(options => options.LoopbackRole = ManagementRole.Deploy);
+app.MapWaverless(options =>
+{
+    options.LoopbackRole = ManagementRole.Deploy;
+    options.StrictBinding = true;
+});
 await app.StartAsync();
 if (check)
 {

@@ -28,6 +28,7 @@ internal static class QuickStartHost
         app.MapWaverless(options =>
         {
             options.OwnsRoot = true;
+            options.StrictBinding = true;
             // Lets you upload apps from this machine without an API key. The default is read-only.
             options.LoopbackRole = ManagementRole.Deploy;
         });

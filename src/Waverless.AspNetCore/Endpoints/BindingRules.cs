@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Mvc;
 using Waverless.AspNetCore.Functions;
 using Waverless.Runtime;
 
@@ -30,34 +31,44 @@ internal static class BindingRules
             }
         }
 
-        if (route is not { IsStrict: true, Body: { IsJson: true, Type: { IsArray: false } type } })
+        if (route.Body is not { IsJson: true, Type: { IsArray: false } type })
         {
             return;
         }
 
-        if (route.Declared.HasOnlyGet)
+        // The caller could otherwise choose a value that BindAsync takes from the signed-in user.
+        if (HasCustomBinding(Nullable.GetUnderlyingType(type) ?? type) && !IsMarkedAsBody(route))
+        {
+            throw route.Invalid(
+                $"has a parameter of the type {type.Name} with a BindAsync method, which functions do not "
+                    + "call. Use [AsParameters] or TryParse, or mark the parameter [FromBody] to read JSON."
+            );
+        }
+
+        if (route is { IsStrict: true, Declared.HasOnlyGet: true })
         {
             throw route.Invalid(
                 $"reads {type.Name} from the body, but GET requests have no body. Mark the parameter "
                     + "[AsParameters], or use POST."
             );
         }
-
-        if (HasCustomBinding(type))
-        {
-            throw route.Invalid(
-                $"has a parameter of the type {type.Name} with a BindAsync method, which functions do not "
-                    + "call. Use [AsParameters], or implement IParsable."
-            );
-        }
     }
+
+    private static bool IsMarkedAsBody(OwnRoute route) =>
+        route.Declared.Method?.GetParameters().Any(one => one.IsDefined(typeof(FromBodyAttribute)))
+        == true;
 
     [UnconditionalSuppressMessage(
         "Trimming",
         "IL2070",
-        Justification = "Only improves an error message."
+        Justification = "A method that was trimmed is not used by the host."
     )]
     private static bool HasCustomBinding(Type type) =>
-        type.GetMethods(BindingFlags.Public | BindingFlags.Static)
-            .Any(one => one.Name == "BindAsync");
+        type.GetMethods(
+                BindingFlags.Public
+                    | BindingFlags.NonPublic
+                    | BindingFlags.Static
+                    | BindingFlags.FlattenHierarchy
+            )
+            .Any(one => one.Name.Split('.')[^1] == "BindAsync");
 }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.Primitives;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.Functions;
@@ -89,6 +90,10 @@ internal static class EndpointDescription
         {
             (name, type) = ("body", route.TakesJson ? type : typeof(Stream));
         }
+        else if (parameter.Part != RequestPart.Form)
+        {
+            type = SchemaTypeOf(type);
+        }
 
         var attributes = declared
             ?.GetCustomAttributes()
@@ -101,6 +106,16 @@ internal static class EndpointDescription
             new DescribedParameter(member, name, type, [source, .. attributes ?? []], declared),
             parameter.IsOptional || (parameter.Part is not null && type.IsArray)
         );
+    }
+
+    /// <summary>Describes the user's own parsable types as the strings from which they are parsed.</summary>
+    private static Type SchemaTypeOf(Type declared)
+    {
+        var item = declared.GetElementType() ?? declared;
+        item = Nullable.GetUnderlyingType(item) ?? item;
+        return item.IsEnum || item.Namespace == nameof(System) ? declared
+            : declared.IsArray || item == typeof(StringValues) ? typeof(string[])
+            : typeof(string);
     }
 
     private static bool Declares(ParameterInfo declared, EndpointParameter parameter) =>
@@ -127,7 +142,7 @@ internal static class EndpointDescription
 
     private static IEnumerable<object> ResponsesOf(OwnRoute route, Type returned)
     {
-        var item = ReturnTypes.ArgumentOf(returned, typeof(IAsyncEnumerable<>));
+        var item = GenericTypes.ArgumentOf(returned, typeof(IAsyncEnumerable<>));
         if (route.Declared.IsWorkflow)
         {
             yield return Response(StatusCodes.Status202Accepted, typeof(string), Text);
@@ -145,7 +160,7 @@ internal static class EndpointDescription
             var (type, media) =
                 isBinary ? (typeof(Stream), Binary)
                 : returned == typeof(string) ? (returned, Text)
-                : ReturnTypes.ArgumentOf(item, typeof(SseItem<>)) is not null
+                : GenericTypes.ArgumentOf(item, typeof(SseItem<>)) is not null
                     ? (typeof(string), MediaType.Events)
                 : (returned, MediaType.Json);
             yield return Response(StatusCodes.Status200OK, type, media);

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.Filters;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Runtime.Managed;
@@ -22,6 +23,8 @@ internal static class EndpointMetadata
         IServiceProvider services
     )
     {
+        InheritedMethods.Check(route);
+
         // Later metadata takes precedence.
         var declared = route.Declared;
         object[] metadata =
@@ -47,9 +50,15 @@ internal static class EndpointMetadata
         var own = members
             .SelectMany(member => member?.GetCustomAttributes(inherit: false) ?? [])
             .ToList();
-        var all = members.SelectMany(member =>
-            member?.GetCustomAttributes(inherit: true).Reverse() ?? []
-        );
+        var all = InheritedMethods
+            .InterfacesOf(declared)
+            .SelectMany(member => member.GetCustomAttributes(inherit: false))
+            .Where(IsRequirement)
+            .Concat(
+                members.SelectMany(member =>
+                    member?.GetCustomAttributes(inherit: true).Reverse() ?? []
+                )
+            );
 
         // A base class must not open a function that asks for authorization itself.
         var isProtected = own.Exists(IsRequirement) && !own.Exists(item => item is IAllowAnonymous);
@@ -112,7 +121,19 @@ internal static class EndpointMetadata
                     or IAsyncAuthorizationFilter
                     or IActionFilter
                     or IAsyncActionFilter
+                    or IResourceFilter
+                    or IAsyncResourceFilter
+                    or IResultFilter
+                    or IAsyncResultFilter
+                    or IExceptionFilter
+                    or IAsyncExceptionFilter
                     or IFilterFactory
                 )
-                and not (IRequestSizeLimitMetadata or IFormOptionsMetadata or IEndpointFilter);
+                and not (
+                    IRequestSizeLimitMetadata
+                    or IFormOptionsMetadata
+                    or IEndpointFilter
+                    or ConsumesAttribute
+                    or ProducesAttribute
+                );
 }

@@ -39,6 +39,9 @@ internal sealed class OwnRoute(
     /// <summary>Whether the function can send its response in parts.</summary>
     public bool MayStream { get; } = ReturnTypes.MayStream(declared.Method);
 
+    /// <summary>Whether the function always sends its response in parts.</summary>
+    public bool Streams { get; } = ReturnTypes.Streams(declared.Method);
+
     /// <summary>Whether the body must be JSON. With strict binding, this includes a string.</summary>
     public bool TakesJson => Body is { IsJson: true } || (IsStrict && Body?.Type == typeof(string));
 

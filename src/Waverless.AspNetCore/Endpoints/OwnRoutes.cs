@@ -77,6 +77,7 @@ internal static class OwnRoutes
         WaverlessHttpOptions options
     )
     {
+        var ofFunction = own.ToLookup(one => one.Function);
         foreach (var same in own.GroupBy(one => one.Path, StringComparer.OrdinalIgnoreCase))
         {
             var pattern = Parse(routes, same.First());
@@ -85,7 +86,7 @@ internal static class OwnRoutes
             {
                 var mapped = routes
                     .Map(pattern, context => endpoint.InvokeAsync(context, one))
-                    .WithDisplayName($"Waverless: {one.Trigger.Method} {one.Path}")
+                    .WithDisplayName(FunctionRoutes.NameOf($"{one.Trigger.Method} {one.Path}"))
                     .WithMetadata(new HttpMethodMetadata(one.Methods), one, details);
                 EndpointDescription.Add(mapped, one);
                 EndpointMetadata.Add(mapped, one, routes.ServiceProvider);
@@ -98,9 +99,7 @@ internal static class OwnRoutes
                     configure(mapped);
                 }
 
-                var number =
-                    own.TakeWhile(other => other != one)
-                        .Count(other => other.Function == one.Function) + 1;
+                var number = ofFunction[one.Function].TakeWhile(other => other != one).Count() + 1;
                 mapped.Finally(built => one.Metadata = NumberName(built.Metadata, number));
             }
 
@@ -112,7 +111,7 @@ internal static class OwnRoutes
                 routes
                     .Map(pattern, context => FunctionMethods.RejectAsync(context, all))
                     .WithOrder(1)
-                    .WithDisplayName($"Waverless: {same.Key}");
+                    .WithDisplayName(FunctionRoutes.NameOf(same.Key));
             }
         }
     }

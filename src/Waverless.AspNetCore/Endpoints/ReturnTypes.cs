@@ -1,5 +1,7 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using static Waverless.Runtime.Managed.GenericTypes;
 
 namespace Waverless.AspNetCore.Endpoints;
 
@@ -13,19 +15,15 @@ internal static class ReturnTypes
             : ArgumentOf(type, typeof(Task<>)) ?? ArgumentOf(type, typeof(ValueTask<>)) ?? type;
 
     /// <summary>Returns whether a method can send its response in parts.</summary>
-    public static bool MayStream(MethodInfo? method)
+    public static bool MayStream(MethodInfo? method) =>
+        Streams(method) || typeof(IResult).IsAssignableFrom(ValueOf(method));
+
+    /// <summary>Returns whether a method always sends its response in parts.</summary>
+    public static bool Streams(MethodInfo? method)
     {
         var type = ValueOf(method);
         return typeof(Stream).IsAssignableFrom(type)
-            || typeof(IResult).IsAssignableFrom(type)
-            || ArgumentOf(type, typeof(IAsyncEnumerable<>)) is not null;
+            || ArgumentOf(type, typeof(IAsyncEnumerable<>)) is not null
+            || ArgumentOf(type, typeof(ServerSentEventsResult<>)) is not null;
     }
-
-    /// <summary>
-    /// Returns the type argument of a generic type. Null if the type has another definition.
-    /// </summary>
-    public static Type? ArgumentOf(Type? type, Type definition) =>
-        type is { IsGenericType: true } && type.GetGenericTypeDefinition() == definition
-            ? type.GenericTypeArguments[0]
-            : null;
 }

@@ -198,7 +198,10 @@ internal sealed class FunctionCalls(
             QuickCaller = isQuick ? caller : null,
             HttpHead = HeadOf(call, payload),
             Values = RequestParts.Read(context, function, call.Trigger),
-            Sink = isPlain && call.Route is { MayStream: true } ? new ResponseSink(context) : null,
+            Sink =
+                isPlain && call.Route is { MayStream: true }
+                    ? new ResponseSink(context, call.Route)
+                    : null,
         };
         if (wishes.RespondAsync)
         {

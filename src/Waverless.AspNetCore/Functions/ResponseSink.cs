@@ -1,12 +1,20 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Waverless.AspNetCore.Endpoints;
 using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Writes the parts of a streamed response to the caller.</summary>
-internal sealed class ResponseSink(HttpContext context) : IResponseSink
+internal sealed class ResponseSink(HttpContext context, OwnRoute route) : IResponseSink
 {
+    // The type of an IResult is known only after the function has run, but clients ask for events.
+    public bool IsNeeded =>
+        route.Streams
+        || context
+            .Request.Headers.Accept.ToString()
+            .Contains(MediaType.Events, StringComparison.OrdinalIgnoreCase);
+
     public bool HasStarted { get; private set; }
 
     public async ValueTask WriteAsync(

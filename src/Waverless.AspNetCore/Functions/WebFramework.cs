@@ -34,7 +34,7 @@ internal sealed class WebFramework : IWebFramework
         };
         var response = http.Response;
         var type = ((result as INestedHttpResult)?.Result ?? result).GetType();
-        if (ReturnTypes.ArgumentOf(type, typeof(ServerSentEventsResult<>)) is not null)
+        if (GenericTypes.ArgumentOf(type, typeof(ServerSentEventsResult<>)) is not null)
         {
             await using var events = await FunctionContextStreamExtensions.OpenEventsAsync(context);
             response.Body = events;

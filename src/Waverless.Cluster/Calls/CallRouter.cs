@@ -36,6 +36,17 @@ internal sealed class CallRouter(
             return PlaceOfExchange(function, route);
         }
 
+        // Only this node can stream to the caller, but only the owner can commit a database transaction.
+        if (
+            route.IsStreamed
+            && !function.UsesTransaction
+            && picker.Allowed(function) is { HasNodes: true } nodes
+            && nodes.Cluster.IndexOf(picker.Self) >= 0
+        )
+        {
+            return CallPlace.Local;
+        }
+
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
         var leader = picker.Homes.HomeOf(home);
         var isBound = !function.IsStateless || route.IsIdempotent;

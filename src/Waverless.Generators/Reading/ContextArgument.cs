@@ -29,4 +29,8 @@ internal static class ContextArgument
         };
         return value is null ? null : new Argument(type, value);
     }
+
+    /// <summary>Returns whether a function can read its payload through a parameter.</summary>
+    public static bool ReachesPayload(Parameter parameter) =>
+        Names.Of(parameter.Type) is Names.Context or Names.Events;
 }

@@ -71,15 +71,29 @@ internal sealed class MethodReader(
 
     /// <summary>
     /// Returns the builder call that passes the method, whose attributes the host reads. The constant
-    /// arguments make a trimmer keep those attributes. The overridden methods are passed first, only so
-    /// that their attributes are kept too.
+    /// arguments make a trimmer keep those attributes. The overridden and implemented methods are passed
+    /// first, only so that their attributes are kept too.
     /// </summary>
     private static string DeclaredBy(IMethodSymbol method)
     {
         const string Flags = "global::System.Reflection.BindingFlags";
         var types = method.Parameters.Select(one => $"typeof({Names.Of(one.Type)})");
         var kind = method.IsStatic ? "Static" : "Instance";
-        return (method.OverriddenMethod is { } overridden ? DeclaredBy(overridden) : "")
+        var implemented = method
+            .ContainingType.AllInterfaces.SelectMany(one => one.GetMembers(method.Name))
+            .OfType<IMethodSymbol>()
+            .Where(one =>
+                SymbolEqualityComparer.Default.Equals(
+                    method.ContainingType.FindImplementationForInterfaceMember(one),
+                    method
+                )
+            );
+        return string.Concat(
+                implemented
+                    .Append(method.OverriddenMethod)
+                    .OfType<IMethodSymbol>()
+                    .Select(DeclaredBy)
+            )
             + $".DeclaredBy(typeof({Names.Of(method.ContainingType)})"
             + $".GetMethod({Names.Literal(method.Name)}, 0, "
             + $"{Flags}.{kind} | {Flags}.Public | {Flags}.NonPublic | {Flags}.DeclaredOnly, "

@@ -53,6 +53,11 @@ internal sealed class ParametersReader(
             Report(Rules.SeveralPayloads, method, names, method.Name);
         }
 
+        if (IsHttp && _payloads.Count == 0 && !HasForm && !All.Any(ContextArgument.ReachesPayload))
+        {
+            _requiredServices.Add(".IgnoresPayload()");
+        }
+
         return new ParametersReadResult(_arguments, _requiredServices);
     }
 
@@ -159,12 +164,7 @@ internal sealed class ParametersReader(
             IsHttp
             && (isArray || QueryArgument.CanRead(parameter))
             && !RequestArgument.IsBody(parameter);
-        var isOnlyQueried =
-            isQueried
-            && (
-                !IsPayload(parameter)
-                || (isArray ? HasForm || All.Count(IsBodyInput) > 1 : HasOnlyNamedValues)
-            );
+        var isOnlyQueried = isQueried && !MayBePayload(parameter);
         if (isQueried)
         {
             _requiredServices.Add(RequestArgument.Describe(parameter, "Query"));
@@ -173,12 +173,7 @@ internal sealed class ParametersReader(
         if (isOnlyQueried)
         {
             _requiredServices.Add(".ReadsQuery()");
-            var value = isArray
-                ? new Argument(
-                    Names.Of(parameter.Type),
-                    RequestArgument.ArrayOf(parameter, "Query")
-                )
-                : QueryArgument.Read(parameter);
+            var value = QueryArgument.Read(parameter, "Query", parameter.Name);
             return value with { Source = $"Query({Names.Literal(parameter.Name)}" };
         }
 
@@ -218,10 +213,30 @@ internal sealed class ParametersReader(
             || QueryArgument.IsArray(parameter)
         );
 
-    private bool IsBodyInput(Parameter parameter) =>
+    /// <summary>
+    /// Returns whether a parameter that can be read from the query string also accepts the payload. Of
+    /// several such parameters, an array comes first, and then a type with only a <c>TryParse</c> method.
+    /// </summary>
+    private bool MayBePayload(Parameter parameter)
+    {
+        var isSimple = QueryArgument.IsSimple(parameter);
+        var isArray = QueryArgument.IsArray(parameter);
+        return IsPayload(parameter)
+            && !QueryArgument.IsStrings(parameter)
+            && (
+                isSimple
+                    ? !HasOnlyNamedValues
+                    : !HasForm && All.Count(one => IsBodyInput(one, withParsed: !isArray)) <= 1
+            );
+    }
+
+    private bool IsBodyInput(Parameter parameter, bool withParsed) =>
         IsInput(parameter)
         && IsPayload(parameter)
-        && (!QueryArgument.CanRead(parameter) || RequestArgument.IsBody(parameter));
+        && (
+            RequestArgument.IsBody(parameter)
+            || !(withParsed ? QueryArgument.IsSimple(parameter) : QueryArgument.CanRead(parameter))
+        );
 
     /// <summary>Returns whether the payload can be read as the type of a parameter.</summary>
     private bool IsPayload(Parameter parameter) =>

@@ -3,27 +3,43 @@ using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading;
 
-/// <summary>Creates arguments whose values come from the query string.</summary>
+/// <summary>Creates arguments that are parsed from named values of a request.</summary>
 internal static class QueryArgument
 {
-    private const string Query = "global::Waverless.Runtime.FunctionContextQueryExtensions";
+    private const string Part = "global::Waverless.Runtime.RequestPart";
+    private const string Strings = "global::Microsoft.Extensions.Primitives.StringValues";
 
     /// <summary>Returns whether a parameter can be read from a query string.</summary>
-    public static bool CanRead(Parameter parameter) => IsSimple(TypeOf(parameter));
+    public static bool CanRead(Parameter parameter) =>
+        QueryParsers.Of(TypeOf(parameter)) is not null;
 
-    /// <summary>Returns whether a parameter is an array of simple values.</summary>
+    /// <summary>
+    /// Returns whether a parameter has an enum or <c>IParsable</c> type. Other types that can be parsed
+    /// remain the payload if no other parameter receives it.
+    /// </summary>
+    public static bool IsSimple(Parameter parameter) => QueryParsers.IsSimple(TypeOf(parameter));
+
+    /// <summary>Returns whether a parameter receives several parsed values.</summary>
     public static bool IsArray(Parameter parameter) =>
-        parameter.Type is IArrayTypeSymbol { IsSZArray: true, ElementType: var element }
-        && element.SpecialType != SpecialType.System_Byte
-        && IsSimple(element);
+        IsStrings(parameter)
+        || (
+            parameter.Type is IArrayTypeSymbol { IsSZArray: true, ElementType: var element }
+            && element.SpecialType != SpecialType.System_Byte
+            && QueryParsers.Of(element) is not null
+        );
 
-    /// <summary>Reads the argument from the query string.</summary>
-    public static Argument Read(Parameter parameter)
+    /// <summary>Returns whether a parameter has the type <c>StringValues</c>.</summary>
+    public static bool IsStrings(Parameter parameter) => Names.Of(TypeOf(parameter)) == Strings;
+
+    /// <summary>Reads the argument from a part of the request.</summary>
+    public static Argument Read(Parameter parameter, string part, string name)
     {
-        var type = Names.Of(parameter.Type);
-        return ParameterShape.IsOptional(parameter)
-            ? OrElse(parameter, new Argument(type, ParameterShape.DefaultValueOf(parameter)))
-            : new Argument(type, $"{Query}.GetQuery{Call(parameter)})");
+        var value =
+            IsArray(parameter) ? All(parameter, part, name)
+            : ParameterShape.IsOptional(parameter)
+                ? OrElse(parameter, part, name, ParameterShape.DefaultValueOf(parameter))
+            : $"{Names.Binding}.GetArgument{Call(TypeOf(parameter), part, name)})";
+        return new Argument(Names.Of(parameter.Type), value);
     }
 
     /// <summary>
@@ -31,52 +47,43 @@ internal static class QueryArgument
     /// </summary>
     public static Argument OrPayload(Parameter parameter, Argument payload)
     {
-        var name = Names.Literal(parameter.Name);
+        var queried = Read(parameter, "Query", parameter.Name).Value;
         if (IsArray(parameter))
         {
             var isQueried =
-                $"{Names.Binding}.IsQueryArray(context, {name}, {RequestArgument.IsOptional(parameter)})";
-            return payload with
-            {
-                Value =
-                    $"{isQueried} ? {RequestArgument.ArrayOf(parameter, "Query")} : {payload.Value}",
-            };
+                $"{Names.Binding}.IsQueryArray(context, {Names.Literal(parameter.Name)}, "
+                + $"{RequestArgument.IsOptional(parameter)})";
+            return payload with { Value = $"{isQueried} ? {queried} : {payload.Value}" };
         }
 
         var missing = ParameterShape.IsOptional(parameter)
             ? ParameterShape.DefaultValueOf(parameter)
-            : Read(parameter).Value;
+            : queried;
         var isPayload =
             $"{Names.Binding}.IsPayloadArgument<{Names.Of(TypeOf(parameter))}>(context)";
-        return OrElse(
-            parameter,
-            payload with
-            {
-                Value = $"!{isPayload} ? {missing} : {payload.Value}",
-            }
-        );
+        return payload with
+        {
+            Value = OrElse(
+                parameter,
+                "Query",
+                parameter.Name,
+                $"!{isPayload} ? {missing} : {payload.Value}"
+            ),
+        };
     }
 
-    private static Argument OrElse(Parameter parameter, Argument other)
-    {
-        var found = $"{Query}.TryGetQuery{Call(parameter)}, out var query_{parameter.Name})";
-        return other with { Value = $"{found} ? query_{parameter.Name} : {other.Value}" };
-    }
+    private static string All(Parameter parameter, string part, string name) =>
+        parameter.Type is IArrayTypeSymbol array
+            ? $"{Names.Binding}.GetArguments{Call(array.ElementType, part, name)})"
+            : $"{Names.Binding}.GetStrings(context, {Part}.{part}, {Names.Literal(name)}, "
+                + $"{RequestArgument.IsOptional(parameter)}) ?? {ParameterShape.DefaultValueOf(parameter)}";
 
-    private static bool IsSimple(ITypeSymbol type) =>
-        type.TypeKind == TypeKind.Enum
-        || type.AllInterfaces.Any(one =>
-            one is { Name: "IParsable", TypeArguments: [var self] }
-            && one.ContainingNamespace.ToDisplayString() == "System"
-            && SymbolEqualityComparer.Default.Equals(self, type)
-        );
+    private static string OrElse(Parameter parameter, string part, string name, string other) =>
+        $"{Names.Binding}.TryGetArgument{Call(TypeOf(parameter), part, name)}, "
+        + $"out var value_{parameter.Name}) ? value_{parameter.Name} : {other}";
 
-    private static string Call(Parameter parameter)
-    {
-        var type = TypeOf(parameter);
-        var kind = type.TypeKind == TypeKind.Enum ? "Enum" : "Value";
-        return $"{kind}<{Names.Of(type)}>(context, {Names.Literal(parameter.Name)}";
-    }
+    private static string Call(ITypeSymbol type, string part, string name) =>
+        $"<{Names.Of(type)}>(context, {Part}.{part}, {Names.Literal(name)}, {QueryParsers.Of(type)}";
 
     private static ITypeSymbol TypeOf(Parameter parameter) =>
         ParameterShape.Underlying(parameter.Type) ?? parameter.Type;

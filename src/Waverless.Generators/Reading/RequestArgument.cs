@@ -13,7 +13,6 @@ internal sealed class RequestArgument
     private const string Attributes = "Microsoft.AspNetCore.Mvc.From";
     private const string AttributeSuffix = "Attribute";
     private const string Part = "global::Waverless.Runtime.RequestPart";
-    private const string Values = "global::Waverless.Runtime.FunctionContextRequestExtensions";
 
     private const string FormType = "global::Microsoft.AspNetCore.Http.IForm";
 
@@ -66,15 +65,6 @@ internal sealed class RequestArgument
     public static string IsOptional(Parameter parameter) =>
         ParameterShape.IsOptional(parameter) ? "true" : "false";
 
-    /// <summary>Returns an expression for all values that have the name of an array parameter.</summary>
-    public static string ArrayOf(Parameter parameter, string part)
-    {
-        var element = ((IArrayTypeSymbol)parameter.Type).ElementType;
-        var kind = element.TypeKind == TypeKind.Enum ? "Enums" : "Values";
-        return $"{Names.Binding}.GetRequest{kind}<{Names.Of(element)}>(context, {Part}.{part}, "
-            + $"{Names.Literal(NameOf(parameter))})";
-    }
-
     /// <summary>Returns whether a parameter is marked <c>[FromServices]</c>.</summary>
     public static bool IsService(Parameter parameter) => SourceOf(parameter) == "Services";
 
@@ -113,34 +103,13 @@ internal sealed class RequestArgument
         }
 
         var type = Names.Of(parameter.Type);
-        if (QueryArgument.IsArray(parameter))
-        {
-            return new Argument(type, ArrayOf(parameter, source));
-        }
-
-        if (!QueryArgument.CanRead(parameter))
-        {
-            return new Argument(
+        return QueryArgument.IsArray(parameter) || QueryArgument.CanRead(parameter)
+            ? QueryArgument.Read(parameter, source, name)
+            : new Argument(
                 type,
                 $"{Names.Binding}.GetFormArgument<{type}>(context, {Names.Literal(name)}, "
                     + $"{IsOptional(parameter)})"
             );
-        }
-
-        var value = ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
-        var kind = value.TypeKind == TypeKind.Enum ? "Enum" : "Value";
-        var call = $"{kind}<{Names.Of(value)}>(context, {Part}.{source}, {Names.Literal(name)}";
-        if (!ParameterShape.IsOptional(parameter))
-        {
-            return new Argument(type, $"{Values}.GetRequest{call})");
-        }
-
-        var local = $"value_{parameter.Name}";
-        var substitute = ParameterShape.DefaultValueOf(parameter);
-        return new Argument(
-            type,
-            $"{Values}.TryGetRequest{call}, out var {local}) ? {local} : {substitute}"
-        );
     }
 
     /// <summary>
@@ -158,8 +127,8 @@ internal sealed class RequestArgument
         : !QueryArgument.CanRead(parameter)
         && source != "Form"
         && (source == "Route" || !QueryArgument.IsArray(parameter))
-            ? "receives a value from the request, but its type is not IParsable; expected a type such "
-                + "as string, int, Guid or an enum"
+            ? "receives a value from the request, but its type is not IParsable and has no TryParse; "
+                + "expected a type such as string, int or an enum"
         : source == "Route" && !IsInRoute(name)
             ? $"receives the route value '{name}', but the route does not contain it"
         : !isHttp && !ParameterShape.IsOptional(parameter)

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Infrastructure;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.Filters;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Functions;
@@ -20,6 +22,8 @@ public sealed class AuthorizationTests
         ["class"] = w => w.AddOnClass(),
         ["base"] = w => w.AddOnBase(),
         ["overridden"] = w => w.AddOnOverridden(),
+        ["implemented"] = w => w.AddOnInterface(),
+        ["explicit"] = w => w.AddFunction("explicit/pay", ((IPayments)new OnExplicit()).Pay),
         ["required"] = w => w.AddOnRequirement(),
         ["opened"] = w => w.AddOpenBase(),
         ["lambda"] = w => w.AddFunction("lambda/pay", [Managers] () => "paid"),
@@ -104,19 +108,51 @@ public sealed class AuthorizationTests
         );
     }
 
-    [Fact]
-    public async Task A_filter_for_controllers_is_refused()
+    [Theory]
+    [InlineData(typeof(ControllerGuardAttribute))]
+    [InlineData(typeof(ControllerErrorsAttribute))]
+    public async Task A_filter_for_controllers_is_refused(Type filter)
     {
+        var attribute = Activator.CreateInstance(filter)!;
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            WebHost.StartAsync(w => w.AddFunction("hr/pay", [ControllerGuard] () => "paid"))
+            WebHost.StartAsync(w =>
+                w.AddFunction("hr/pay", () => "paid", f => f.WithMetadata(attribute))
+            )
         );
 
         Assert.Contains(
-            "'hr/pay' has the attribute ControllerGuardAttribute",
+            $"'hr/pay' has the attribute {filter.Name}",
             failure.Message,
             StringComparison.Ordinal
         );
     }
+
+    [Fact]
+    public async Task A_caller_cannot_supply_the_value_of_a_type_that_binds_itself()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            WebHost.StartAsync(w => w.AddFunction("hr/pay", (Employee me) => me.Id))
+        );
+        Assert.Contains(
+            "Employee with a BindAsync method",
+            failure.Message,
+            StringComparison.Ordinal
+        );
+
+        await using var host = await WebHost.StartAsync(w =>
+            w.AddFunction("hr/pay", ([FromBody] Employee other) => other.Id)
+        );
+        Assert.Equal("200 7", (await host.PostAsync("/hr/pay", """{"id":"7"}""")).ToString());
+    }
+
+    private sealed record Employee(string? Id)
+    {
+        public static ValueTask<Employee?> BindAsync(HttpContext context) =>
+            new(new Employee(context.User.Identity?.Name));
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class ControllerErrorsAttribute : ExceptionFilterAttribute;
 
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class ControllerGuardAttribute : Attribute, IAuthorizationFilter
@@ -183,6 +219,24 @@ internal sealed class OnOverridden : Template
 {
     [Function]
     public override string Pay() => Result;
+}
+
+internal interface IPayments
+{
+    [Managers]
+    string Pay();
+}
+
+[Functions("implemented")]
+internal sealed class OnInterface : Payroll, IPayments
+{
+    [Function]
+    public string Pay() => Result;
+}
+
+internal sealed class OnExplicit : Payroll, IPayments
+{
+    string IPayments.Pay() => Result;
 }
 
 [Functions("required")]

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.Primitives;
 using Waverless.Functions;
 using static Waverless.Apps.HttpVerb;
 
@@ -99,6 +100,31 @@ public static class OracleHandlers
 
     [HttpTrigger(Get)]
     public static string Choices(Size[] a) => Show(a);
+
+    [HttpTrigger(Get)]
+    public static string OptionalNumbers(int?[] a) => Show((object)a);
+
+    [HttpTrigger(Get)]
+    public static string Values(StringValues a) => Show(a.Count, a.ToString());
+
+    [HttpTrigger(Get)]
+    public static string HeaderValues([FromHeader] StringValues a) => Show(a.ToString());
+
+    [HttpTrigger(Get, Post)]
+    public static string Address(Uri a) => Show(a.OriginalString);
+
+    [HttpTrigger(Get, Post)]
+    public static string Parsed(Code a) => Show(a.Text);
+
+    [HttpTrigger(Get)]
+    public static string ParsedWithCulture(Grams? a, int? b) => Show(a?.Value, b);
+
+    [HttpTrigger(Get)]
+    public static string ParsedArray(Grams[] a) => Show(a.Length, a.Sum(one => one.Value));
+
+    [HttpTrigger("parsed_segment/{id}", Post)]
+    public static string ParsedAndJson(Grams id, Code a, Parcel parcel) =>
+        Show(id.Value, a.Text, parcel);
 
     [HttpTrigger(Get, Post)]
     public static string QueryNumbers([FromQuery] int[] a) => Show(a);
@@ -281,6 +307,25 @@ public enum Size
 
 public sealed record Parcel(string To, int Weight);
 
+public sealed record Code(string Text)
+{
+    public static bool TryParse(string? text, [NotNullWhen(true)] out Code? code)
+    {
+        code = text is { Length: < 5 } ? new Code(text) : null;
+        return code is not null;
+    }
+}
+
+public readonly record struct Grams(double Value)
+{
+    public static bool TryParse(string text, IFormatProvider? culture, out Grams grams)
+    {
+        var isNumber = double.TryParse(text, NumberStyles.Float, culture, out var value);
+        grams = new Grams(value);
+        return isNumber;
+    }
+}
+
 public sealed record Search(string? A, [property: FromHeader(Name = "A")] string? Trace, int B = 1);
 
 public readonly record struct Shipment(int Id, Parcel Parcel, CancellationToken Ct);
@@ -304,6 +349,7 @@ public sealed class Letterhead
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(Parcel))]
+[JsonSerializable(typeof(Code))]
 [JsonSerializable(typeof(List<Parcel>))]
 [JsonSerializable(typeof(Dictionary<string, int>))]
 [JsonSerializable(typeof(int))]

@@ -8,12 +8,14 @@ namespace Waverless.Invocations;
 /// </param>
 /// <param name="Hops">Number of times the call was forwarded between nodes.</param>
 /// <param name="IsExchange">Whether the app responds to the HTTP request itself.</param>
+/// <param name="IsStreamed">Whether the caller waits for the parts of the response.</param>
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,
     bool IsIdempotent,
     int Hops,
-    bool IsExchange = false
+    bool IsExchange = false,
+    bool IsStreamed = false
 )
 {
     public static CallRoute Of(InvocationRequest request) =>
@@ -22,6 +24,7 @@ internal readonly record struct CallRoute(
             request.PartitionKey,
             request.IdempotencyKey is not null,
             request.Hops,
-            request.Exchange is not null
+            request.Exchange is not null,
+            request.Sink is { IsNeeded: true }
         );
 }

@@ -3,6 +3,9 @@ namespace Waverless.Invocations;
 /// <summary>Sends the response of a function to an HTTP caller while the function is still running.</summary>
 internal interface IResponseSink
 {
+    /// <summary>Whether the response is known to have parts, which another node could not send.</summary>
+    bool IsNeeded { get; }
+
     /// <summary>Sends the next part of the body. The first call also sends status 200.</summary>
     ValueTask WriteAsync(string contentType, ReadOnlyMemory<byte> part, CancellationToken ct);
 }

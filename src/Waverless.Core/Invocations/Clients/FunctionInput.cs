@@ -1,9 +1,11 @@
 using System.Buffers;
+using System.Collections;
 using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.Primitives;
 using Waverless.Binary;
 
 namespace Waverless.Invocations;
@@ -107,12 +109,16 @@ public sealed class FunctionInput
     /// Formats a value as a culture-independent string that the called function can parse.
     /// </summary>
     private static IEnumerable<string> TextsOf(object? value) =>
-        (value is Array items ? items.Cast<object?>() : [value]).Select(Format).OfType<string>();
+        value is Array or StringValues
+            ? ((IEnumerable)value).Cast<object?>().Select(item => Format(item) ?? "")
+        : Format(value) is { } text ? [text]
+        : [];
 
     private static string? Format(object? value) =>
         value switch
         {
             null => null,
+            Uri address => address.OriginalString,
             DateTime or DateTimeOffset or DateOnly or TimeOnly => ((IFormattable)value).ToString(
                 "O",
                 CultureInfo.InvariantCulture

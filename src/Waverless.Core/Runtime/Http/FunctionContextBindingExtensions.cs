@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Primitives;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -34,27 +36,87 @@ public static class FunctionContextBindingExtensions
             && (context.IsStrict ? !hasBody : isInQuery || !(hasBody || isOptional));
     }
 
+    /// <summary>Returns a value of the request.</summary>
+    /// <typeparam name="T">Type of the value.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="part">Part of the request that contains the value.</param>
+    /// <param name="name">Name of the value.</param>
+    /// <param name="parser">Converts the text of the value.</param>
+    /// <exception cref="InvocationRefusedException">
+    /// <c>BadPayload</c>: the value is missing or cannot be parsed.
+    /// </exception>
+    public static T GetArgument<T>(
+        this FunctionContext context,
+        RequestPart part,
+        string name,
+        QueryParser<T> parser
+    ) =>
+        RequestValue.TryRead(context, part, name, parser, out var value)
+            ? value
+            : throw RequestValue.Missing(context, part, name, typeof(T));
+
+    /// <summary>Reads a value of the request. Returns false if the value is missing.</summary>
+    /// <typeparam name="T">Type of the value.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="part">Part of the request that contains the value.</param>
+    /// <param name="name">Name of the value.</param>
+    /// <param name="parser">Converts the text of the value.</param>
+    /// <param name="value">The value, if it is present.</param>
+    /// <exception cref="InvocationRefusedException"><c>BadPayload</c>: the value is not valid.</exception>
+    public static bool TryGetArgument<T>(
+        this FunctionContext context,
+        RequestPart part,
+        string name,
+        QueryParser<T> parser,
+        [MaybeNullWhen(false)] out T value
+    ) => RequestValue.TryRead(context, part, name, parser, out value);
+
     /// <summary>Returns all values of the request that have a name. Empty if there are none.</summary>
-    /// <typeparam name="T">Type of the values.</typeparam>
+    /// <inheritdoc cref="GetArgument"/>
+    public static T[] GetArguments<T>(
+        this FunctionContext context,
+        RequestPart part,
+        string name,
+        QueryParser<T> parser
+    ) => RequestValue.ReadAll(context, part, name, parser);
+
+    /// <summary>Returns all values of the request that have a name.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="part">Part of the request that contains the values.</param>
     /// <param name="name">Name of the values.</param>
-    /// <exception cref="InvocationRefusedException"><c>BadPayload</c>: a value cannot be parsed.</exception>
-    public static T[] GetRequestValues<T>(
+    /// <param name="isOptional">Whether the result is null if there are no values.</param>
+    /// <exception cref="InvocationRefusedException"><c>BadPayload</c>: there are no values.</exception>
+    public static StringValues? GetStrings(
         this FunctionContext context,
         RequestPart part,
-        string name
-    )
-        where T : IParsable<T> => RequestValue.ReadAll<T>(context, part, name, QueryValue.TryParse);
+        string name,
+        bool isOptional
+    ) =>
+        RequestValue.ReadAll(context, part, name, ValueParser<string>()) is { Length: > 0 } texts
+            ? texts
+        : isOptional ? default(StringValues?)
+        : throw RequestValue.Missing(context, part, name, typeof(string));
 
-    /// <inheritdoc cref="GetRequestValues"/>
-    public static T[] GetRequestEnums<T>(
-        this FunctionContext context,
-        RequestPart part,
-        string name
-    )
-        where T : struct, Enum =>
-        RequestValue.ReadAll<T>(context, part, name, QueryValue.TryParseEnum);
+    /// <summary>Returns the parser for a type that implements <see cref="IParsable{T}"/>.</summary>
+    /// <typeparam name="T">The type.</typeparam>
+    public static QueryParser<T> ValueParser<T>()
+        where T : IParsable<T> => QueryValue.TryParse;
+
+    /// <summary>Returns the parser for an enum.</summary>
+    /// <typeparam name="T">The enum.</typeparam>
+    public static QueryParser<T> EnumParser<T>()
+        where T : struct, Enum => QueryValue.TryParseEnum;
+
+    /// <summary>Returns a parser that converts an empty string to null.</summary>
+    /// <typeparam name="T">Type of the other values.</typeparam>
+    /// <param name="parser">Parses the other values.</param>
+    public static QueryParser<T?> NullableParser<T>(QueryParser<T> parser)
+        where T : struct =>
+        (string text, out T? value) =>
+        {
+            value = text.Length > 0 && parser(text, out var present) ? present : null;
+            return text.Length == 0 || value is not null;
+        };
 
     /// <summary>
     /// Returns an <c>IFormFile</c>, an <c>IFormFileCollection</c>, the <c>IFormCollection</c>, or an object

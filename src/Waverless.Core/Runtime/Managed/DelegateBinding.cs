@@ -122,6 +122,14 @@ internal sealed class DelegateBinding
             var hasGroup = Array.Exists(_declared, one => one.Group is not null);
             if (inputs.Count > 1 || request.HasRoutes || hasGroup || hasForm)
             {
+                payloads.RemoveAll(one =>
+                    RequestArguments.IsNamed(one) && QueryArgument.IsSimple(one)
+                );
+            }
+
+            payloads.RemoveAll(one => RequestArguments.IsList(one) && !one.Type.IsArray);
+            if (payloads.Count > 1 || hasForm)
+            {
                 payloads.RemoveAll(RequestArguments.IsNamed);
             }
 

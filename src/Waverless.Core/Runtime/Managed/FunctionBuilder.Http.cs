@@ -14,6 +14,7 @@ public sealed partial class FunctionBuilder
     private MethodInfo? _method;
     private bool _readsUser;
     private bool _ignoresRespondAsync;
+    private bool _ignoresPayload;
 
     /// <summary>The user's delegate, which can differ from the handler that calls the delegate.</summary>
     internal Delegate? Code { get; set; }
@@ -151,6 +152,16 @@ public sealed partial class FunctionBuilder
     public FunctionBuilder Binds(RequestPart? part, string name, Type type, bool isOptional)
     {
         _parameters.Add(new EndpointParameter(part, name, type, isOptional));
+        return this;
+    }
+
+    /// <summary>
+    /// Declares that the function does not read the body of HTTP requests. For generated code.
+    /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder IgnoresPayload()
+    {
+        _ignoresPayload = true;
         return this;
     }
 

@@ -431,6 +431,7 @@ public sealed partial class FunctionBuilder
         return new FunctionDeclaration(_address, manifest, placeholders, [.. _needs])
         {
             ReadsQuery = _readsQuery,
+            IgnoresPayload = _ignoresPayload,
             Endpoint = DeclareEndpoint(),
             Reads = new RequestNeeds([.. _headers], _readsUser),
         };

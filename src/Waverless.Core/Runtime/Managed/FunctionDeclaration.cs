@@ -23,6 +23,9 @@ internal sealed record FunctionDeclaration(
     /// </summary>
     public RequestNeeds Reads { get; init; } = RequestNeeds.None;
 
+    /// <inheritdoc cref="ManagedFunction.IgnoresPayload"/>
+    public bool IgnoresPayload { get; init; }
+
     /// <summary>Description of the function's HTTP endpoints.</summary>
     public EndpointDeclaration Endpoint { get; init; } = new();
 
@@ -48,6 +51,7 @@ internal sealed record FunctionDeclaration(
         )
         {
             Endpoint = Endpoint,
+            IgnoresPayload = IgnoresPayload,
         };
 
     /// <summary>Creates the configuration of a function.</summary>

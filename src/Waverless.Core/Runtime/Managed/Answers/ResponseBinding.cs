@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Functions;
 using Waverless.Invocations;
+using static Waverless.Runtime.Managed.GenericTypes;
 
 namespace Waverless.Runtime.Managed;
 
@@ -141,11 +142,6 @@ internal static class ResponseBinding
                 type is null ? null : WebPayload.TypeOf(context, type)
             );
     }
-
-    private static Type? ArgumentOf(Type type, Type definition) =>
-        type.IsGenericType && type.GetGenericTypeDefinition() == definition
-            ? type.GenericTypeArguments[0]
-            : null;
 
     private static InvalidOperationException Null(string expected) =>
         new($"The function returned null; expected {expected}.");

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using Microsoft.Extensions.Primitives;
 
 namespace Waverless.Runtime.Managed;
 
@@ -11,15 +12,23 @@ namespace Waverless.Runtime.Managed;
 [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal static class QueryArgument
 {
-    /// <summary>Returns whether a parameter has a name, and an enum or parsable type.</summary>
+    /// <summary>Returns whether a parameter has a name, and a type that is parsed from a string.</summary>
     public static bool CanBind(FunctionParameter parameter) =>
-        parameter.Declaration.Name is not null && IsSimple(TypeOf(parameter));
+        parameter.Declaration.Name is not null && QueryParsers.Of(parameter.Type) is not null;
 
-    /// <summary>Returns whether a parameter has a name, and is an array of simple values.</summary>
+    /// <summary>
+    /// Returns whether a parameter has an enum or <c>IParsable</c> type. Other types that can be parsed
+    /// remain the payload if no other parameter receives it.
+    /// </summary>
+    public static bool IsSimple(FunctionParameter parameter) =>
+        CanBind(parameter)
+        && (TypeOf(parameter).IsEnum || QueryParsers.IsParsable(TypeOf(parameter)));
+
+    /// <summary>Returns whether a parameter has a name, and receives several parsed values.</summary>
     public static bool IsArray(FunctionParameter parameter) =>
-        parameter is { Declaration.Name: not null, Type.IsSZArray: true }
-        && parameter.Type != typeof(byte[])
-        && IsSimple(parameter.Type.GetElementType()!);
+        parameter.Declaration.Name is not null
+        && ElementOf(parameter) is { } element
+        && QueryParsers.Of(element) is not null;
 
     /// <summary>Binds a parameter to a named value of the request.</summary>
     /// <param name="parameter">The parameter.</param>
@@ -36,34 +45,15 @@ internal static class QueryArgument
         ParameterBinder? payload = null
     )
     {
-        var type = parameter.Type.GetElementType() ?? TypeOf(parameter);
+        var type = ElementOf(parameter) ?? TypeOf(parameter);
         return (ParameterBinder)
             typeof(QueryArgument)
-                .GetMethod(
-                    type.IsEnum ? nameof(BindEnum) : nameof(BindParsable),
-                    BindingFlags.Static | BindingFlags.NonPublic
-                )!
+                .GetMethod(nameof(BindParsed), BindingFlags.Static | BindingFlags.NonPublic)!
                 .MakeGenericMethod(type)
-                .Invoke(null, [parameter, part, name, payload])!;
+                .Invoke(null, [parameter, part, name, payload, QueryParsers.Of(type)])!;
     }
 
-    private static ParameterBinder BindParsable<T>(
-        FunctionParameter parameter,
-        RequestPart part,
-        string name,
-        ParameterBinder? payload
-    )
-        where T : IParsable<T> => Bind<T>(parameter, part, name, payload, QueryValue.TryParse);
-
-    private static ParameterBinder BindEnum<T>(
-        FunctionParameter parameter,
-        RequestPart part,
-        string name,
-        ParameterBinder? payload
-    )
-        where T : struct, Enum => Bind<T>(parameter, part, name, payload, QueryValue.TryParseEnum);
-
-    private static ParameterBinder Bind<T>(
+    private static ParameterBinder BindParsed<T>(
         FunctionParameter parameter,
         RequestPart part,
         string name,
@@ -72,6 +62,11 @@ internal static class QueryArgument
     )
     {
         var (isOptional, substitute) = (parameter.IsOptional, parameter.Default);
+        if (TypeOf(parameter) == typeof(StringValues))
+        {
+            return context => context.GetStrings(part, name, isOptional) ?? substitute;
+        }
+
         if (parameter.Type.IsArray)
         {
             return context =>
@@ -87,16 +82,12 @@ internal static class QueryArgument
             : throw RequestValue.Missing(context, part, name, typeof(T));
     }
 
-    private static bool IsSimple(Type type) => type.IsEnum || IsParsable(type);
-
     private static Type TypeOf(FunctionParameter parameter) =>
         Nullable.GetUnderlyingType(parameter.Type) ?? parameter.Type;
 
-    private static bool IsParsable(Type type) =>
-        type.GetInterfaces()
-            .Any(implemented =>
-                implemented.IsGenericType
-                && implemented.GetGenericTypeDefinition() == typeof(IParsable<>)
-                && implemented.GetGenericArguments()[0] == type
-            );
+    private static Type? ElementOf(FunctionParameter parameter) =>
+        TypeOf(parameter) == typeof(StringValues) ? typeof(string)
+        : parameter.Type.IsSZArray && parameter.Type != typeof(byte[])
+            ? parameter.Type.GetElementType()
+        : null;
 }

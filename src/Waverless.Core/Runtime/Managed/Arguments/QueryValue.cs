@@ -3,9 +3,6 @@ using System.Globalization;
 
 namespace Waverless.Runtime.Managed;
 
-/// <summary>Parses a string from a request, such as a query parameter.</summary>
-internal delegate bool QueryParser<T>(string text, [MaybeNullWhen(false)] out T value);
-
 /// <summary>
 /// Parses strings from requests, such as query parameters, with the same rules as ASP.NET Core
 /// minimal APIs.

@@ -14,6 +14,9 @@ internal sealed record EndpointDeclaration
     /// </summary>
     public Type? Class { get; init; }
 
+    /// <summary>Whether the method is that of a delegate, and was not named by generated code.</summary>
+    public bool IsDelegate { get; init; }
+
     /// <summary>Metadata from the function's builder.</summary>
     public ImmutableArray<object> Metadata { get; init; } = [];
 
@@ -41,6 +44,7 @@ internal sealed record EndpointDeclaration
         return this with
         {
             Method = method,
+            IsDelegate = true,
             Class = isOfTarget ? handler.Target!.GetType() : method.DeclaringType,
         };
     }

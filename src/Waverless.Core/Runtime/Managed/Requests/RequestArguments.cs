@@ -133,7 +133,7 @@ internal sealed class RequestArguments
         {
             throw new SignatureException(
                 $"The parameter {parameter} receives a value from the request, but its type does not "
-                    + "implement IParsable; expected a type such as string, int, Guid or an enum."
+                    + "implement IParsable or TryParse; expected a type such as string, int or an enum."
             );
         }
 
