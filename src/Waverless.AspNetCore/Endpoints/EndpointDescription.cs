@@ -60,24 +60,62 @@ internal static class EndpointDescription
         // An array without an attribute is declared twice: as the body and as a query parameter.
         bool IsBodyArray(EndpointParameter one) => one.Type.IsArray && one.Type == route.Body?.Type;
         var isQueried = all.Any(one => one.Part == RequestPart.Query && IsBodyArray(one));
-        return all.Where(one =>
-            one.Part switch
-            {
-                null => isQueried ? hasBody : !isGet,
-                RequestPart.Form => !isGet,
-                RequestPart.Query => !(hasBody && IsBodyArray(one)),
-                _ => true,
-            }
-        );
+        var unbound = RouteNamesOf(route)
+            .Except(
+                all.Where(one => one.Part == RequestPart.Route).Select(one => one.Name),
+                StringComparer.OrdinalIgnoreCase
+            )
+            .Select(name => new EndpointParameter(
+                RequestPart.Route,
+                name,
+                typeof(string),
+                IsOptional: false
+            ));
+        return unbound
+            .Concat(all)
+            .Where(one =>
+                one.Part switch
+                {
+                    null => isQueried ? hasBody : !isGet,
+                    RequestPart.Form => !isGet,
+                    RequestPart.Query => !(hasBody && IsBodyArray(one)),
+                    _ => true,
+                }
+            );
     }
+
+    private static IEnumerable<string> RouteNamesOf(OwnRoute route) =>
+        route.Template.Template.Parameters.Select(one => one.Name!);
+
+    /// <summary>Returns the parameters of a method, and those of the constructors of its groups.</summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2075",
+        Justification = "Only adds to the description."
+    )]
+    private static IEnumerable<ParameterInfo> DeclarationsOf(MethodInfo? method) =>
+        (method?.GetParameters() ?? []).SelectMany(one =>
+            one.IsDefined(typeof(AsParametersAttribute))
+                ? one.ParameterType.GetConstructors().SelectMany(created => created.GetParameters())
+                : [one]
+        );
 
     private static Binding Describe(OwnRoute route, EndpointParameter parameter)
     {
-        var declared = route
-            .Declared.Method?.GetParameters()
+        var declared = DeclarationsOf(route.Declared.Method)
             .FirstOrDefault(one => Declares(one, parameter));
         var isRouted = route.Trigger.Route is not null;
         var (name, type) = (parameter.Name, parameter.Type);
+        if (parameter.Part == RequestPart.Route)
+        {
+            name =
+                RouteNamesOf(route)
+                    .FirstOrDefault(one =>
+                        one.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase)
+                    )
+                ?? name;
+        }
+
         Attribute source = parameter.Part switch
         {
             RequestPart.Route when isRouted => new FromRouteAttribute { Name = name },
@@ -100,11 +138,14 @@ internal static class EndpointDescription
             .Where(one => one.GetType() != source.GetType());
         var member = declared?.Member ?? _withoutResult;
 
-        // The names of the bindings must differ, also for a header and a query parameter with one name.
+        // The names of the bindings must differ, also for a header and a query parameter with one name. The
+        // document finds a form's binding by name, and lists the members of a type without TryParse.
+        var isForm = parameter.Part == RequestPart.Form;
         return new Binding(
-            $"{parameter.Part} {name}",
+            isForm ? name : $"{parameter.Part} {name}",
             new DescribedParameter(member, name, type, [source, .. attributes ?? []], declared),
-            parameter.IsOptional || (parameter.Part is not null && type.IsArray)
+            parameter.IsOptional || (parameter.Part is not null && type.IsArray),
+            HasTryParse: isForm && !WebFramework.IsModel(type) && type != typeof(IFormCollection)
         );
     }
 
@@ -207,11 +248,13 @@ internal static class EndpointDescription
     private static void Populate<T>(MethodInfo method, EndpointBuilder builder)
         where T : IEndpointMetadataProvider => T.PopulateMetadata(method, builder);
 
-    private sealed record Binding(string Name, ParameterInfo ParameterInfo, bool IsOptional)
-        : IParameterBindingMetadata
+    private sealed record Binding(
+        string Name,
+        ParameterInfo ParameterInfo,
+        bool IsOptional,
+        bool HasTryParse
+    ) : IParameterBindingMetadata
     {
-        public bool HasTryParse => false;
-
         public bool HasBindAsync => false;
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting;
@@ -65,6 +66,21 @@ internal static class OwnRoutes
             .ToList();
         return same.Exists(route => route.Methods.Contains(request.Method)) ? [] : same;
     }
+
+    /// <summary>
+    /// Returns the route of a function that has the path and the method of a request, but did not accept
+    /// the request's media type. Null if there is none.
+    /// </summary>
+    public static OwnRoute? FindRefused(
+        IEnumerable<OwnRoute> own,
+        FunctionAddress function,
+        HttpRequest request
+    ) =>
+        own.FirstOrDefault(route =>
+            route.Function == function
+            && route.Methods.Contains(request.Method)
+            && request.Path.Equals(route.Path, StringComparison.OrdinalIgnoreCase)
+        );
 
     /// <exception cref="InvalidOperationException">
     /// A route, a policy or an attribute is not valid, or several functions have the same route.

@@ -47,6 +47,11 @@ internal sealed class FunctionEndpoint(
             ?? FunctionMethods.FindWebSocket(function, context);
         if (trigger is null)
         {
+            if (OwnRoutes.FindRefused(own, function.Address, request) is { } refused)
+            {
+                return FunctionMethods.RejectAsync(context, refused);
+            }
+
             return OwnRoutes.FindOthers(own, request) is { Count: > 0 } routed
                 ? FunctionMethods.RejectAsync(context, routed)
                 : FunctionMethods.RejectAsync(context, function);

@@ -106,7 +106,7 @@ internal static class FunctionResponder
     }
 
     /// <summary>Sets the status and headers of a function's response.</summary>
-    private static void Apply(ResponseHead head, HttpResponse response)
+    public static void Apply(ResponseHead head, HttpResponse response)
     {
         response.StatusCode = head.Status;
         foreach (var (name, value) in head.ClientHeaders)

@@ -18,7 +18,8 @@ internal sealed class ResponseSink(HttpContext context, OwnRoute route) : IRespo
     public bool HasStarted { get; private set; }
 
     public async ValueTask WriteAsync(
-        string contentType,
+        string? contentType,
+        ResponseHead? head,
         ReadOnlyMemory<byte> part,
         CancellationToken ct
     )
@@ -27,6 +28,11 @@ internal sealed class ResponseSink(HttpContext context, OwnRoute route) : IRespo
         if (!HasStarted)
         {
             HasStarted = true;
+            if (head is not null)
+            {
+                FunctionResponder.Apply(head, response);
+            }
+
             response.ContentType = MediaType.Of(contentType, []);
             if (contentType == MediaType.Events)
             {

@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
-using Waverless.AspNetCore.Endpoints;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -20,9 +19,12 @@ internal sealed class WebFramework : IWebFramework
 {
     private const string Reflection = "Binding an object to a form requires reflection.";
 
+    /// <summary>Size from which a file is sent while it is read.</summary>
+    private const int StreamedFromBytes = 1 << 20;
+
     /// <summary>
     /// Runs a result. The response is kept in memory until the function's writes are committed, unless
-    /// it consists of server-sent events.
+    /// it consists of server-sent events or is a large file.
     /// </summary>
     public async ValueTask<InvocationResult> RunAsync(FunctionContext context, object result)
     {
@@ -33,8 +35,20 @@ internal sealed class WebFramework : IWebFramework
             RequestAborted = ct,
         };
         var response = http.Response;
-        var type = ((result as INestedHttpResult)?.Result ?? result).GetType();
-        if (GenericTypes.ArgumentOf(type, typeof(ServerSentEventsResult<>)) is not null)
+        var inner = (result as INestedHttpResult)?.Result ?? result;
+        if (
+            inner is ChallengeHttpResult or ForbidHttpResult
+            && context.Call.Request is { HttpPath: { } path } request
+        )
+        {
+            // The page for signing in returns to this address.
+            http.Request.Path = new PathString(path);
+            http.Request.QueryString = new QueryString(
+                request.HttpHead?.Query is { Length: > 0 } query ? $"?{query}" : null
+            );
+        }
+
+        if (GenericTypes.ArgumentOf(inner.GetType(), typeof(ServerSentEventsResult<>)) is not null)
         {
             await using var events = await FunctionContextStreamExtensions.OpenEventsAsync(context);
             response.Body = events;
@@ -42,29 +56,17 @@ internal sealed class WebFramework : IWebFramework
             return events.Result;
         }
 
-        using var body = new MemoryStream();
+        var isFile = inner is IFileHttpResult and not FileContentHttpResult;
+        await using var body = new ResponseBody(context, null)
+        {
+            HeldBytesMax = isFile ? StreamedFromBytes : long.MaxValue,
+            Describe = () => (response.ContentType, HeadOf(response)),
+        };
         response.Body = body;
         await ((IResult)result).ExecuteAsync(http);
         await response.BodyWriter.FlushAsync(ct);
-
-        // Results such as CreatedAtRoute prepend the scheme and host of the request, which are empty here.
-        if (response.Headers.Location.ToString() is [':', '/', '/', .. var relative])
-        {
-            response.Headers.Location = relative;
-        }
-
-        var headers = response.Headers.Where(header => !HeaderRules.IsFraming(header.Key));
-        return InvocationResult.Completed(body.ToArray(), response.ContentType) with
-        {
-            Head = new ResponseHead(
-                response.StatusCode,
-                [
-                    .. headers.SelectMany(header =>
-                        header.Value.Select(value => KeyValuePair.Create(header.Key, value ?? ""))
-                    ),
-                ]
-            ),
-        };
+        await body.CompleteAsync();
+        return body.Result;
     }
 
     public (object? Value, bool IsJson) ContentOf(object result) =>
@@ -78,8 +80,17 @@ internal sealed class WebFramework : IWebFramework
     /// <summary>
     /// Returns whether a form parameter is an object whose members are bound by reflection.
     /// </summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2070",
+        Justification = "Generated code calls TryParse."
+    )]
     public static bool IsModel(Type type) =>
-        !(type.IsInterface || type.IsArray || type.IsValueType || type == typeof(string));
+        !(type.IsInterface || type.IsArray || type.IsValueType)
+        && type != typeof(string)
+        && type != typeof(Uri)
+        && type != typeof(List<string>)
+        && type.GetMember("TryParse").Length == 0;
 
     [UnconditionalSuppressMessage(
         "Trimming",
@@ -93,8 +104,28 @@ internal sealed class WebFramework : IWebFramework
             : typeof(T) == typeof(IFormFileCollection) ? (T)form.Files
             : typeof(T) == typeof(IFormFile) ? (T?)form.Files.GetFile(name)
             : typeof(T) == typeof(IReadOnlyList<IFormFile>) ? (T)form.Files.GetFiles(name)
+            : typeof(T) == typeof(List<string>) ? (T)(object)form[name].ToList()
             : RuntimeFeature.IsDynamicCodeSupported ? FormModel<T>.Read(context, form)
             : throw new NotSupportedException(Reflection);
+    }
+
+    private static ResponseHead HeadOf(HttpResponse response)
+    {
+        // Results such as CreatedAtRoute prepend the scheme and host of the request, which are empty here.
+        if (response.Headers.Location.ToString() is [':', '/', '/', .. var relative])
+        {
+            response.Headers.Location = relative;
+        }
+
+        var headers = response.Headers.Where(header => !HeaderRules.IsFraming(header.Key));
+        return new ResponseHead(
+            response.StatusCode,
+            [
+                .. headers.SelectMany(header =>
+                    header.Value.Select(value => KeyValuePair.Create(header.Key, value ?? ""))
+                ),
+            ]
+        );
     }
 
     /// <summary>

@@ -40,9 +40,14 @@ internal sealed record ResponseHead(
     public ResponseHead WithSensitive(IEnumerable<string> names) =>
         this with
         {
-            Headers = Headers.Add(
-                new(SensitiveHeader, string.Join(' ', names.Select(Uri.EscapeDataString)))
-            ),
+            Headers = Headers
+                .RemoveAll(static header => header.Key == SensitiveHeader)
+                .Add(
+                    new(
+                        SensitiveHeader,
+                        string.Join(' ', Sensitive.Union(names).Select(Uri.EscapeDataString))
+                    )
+                ),
         };
 
     /// <summary>

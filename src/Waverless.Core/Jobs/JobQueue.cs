@@ -32,6 +32,15 @@ internal sealed class JobQueue(CommitPipeline commits)
             ? IdempotencyScope.OfMessage(message.Principal ?? home.App, message.Target, key)
             : null;
         var commit = new Commit();
+        if (once is not null && message.Principal is { } principal)
+        {
+            // The same request may already have run while its caller waited.
+            commit.RequireAbsent(
+                IdempotencyScope.OfCall(message.Target, principal, message.Options.IdempotencyKey!),
+                KeyArea.System
+            );
+        }
+
         if (once is not null)
         {
             commit.RequireAbsent(once, KeyArea.System);
@@ -48,6 +57,23 @@ internal sealed class JobQueue(CommitPipeline commits)
         if (once is null || result.Status != CommitStatus.ConditionFailed)
         {
             return new QueuedJob(new EventId(home, result.Revision.Number, 0), id, result);
+        }
+
+        // An earlier release can have stored both records. The job then takes precedence.
+        if (
+            message.Principal is not null
+            && result.FailedCondition == 0
+            && await ReadAsync(home, once, ct) is null
+        )
+        {
+            const string Reason =
+                "A request with the same idempotency key has taken effect. Repeat the request without "
+                + "'Prefer: respond-async' to get its response.";
+            return new QueuedJob(
+                default,
+                null,
+                CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, Reason)
+            );
         }
 
         return await FindAsync(home, once, message, ct);

@@ -70,11 +70,14 @@ public static class FunctionContextAnswerExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
+        var subtype = typeof(T).IsValueType ? null : WebPayload.SubtypeOf(context, value, type);
         var result = InvocationResult.Completed(
-            JsonSerializer.SerializeToUtf8Bytes(value, type),
+            subtype is null
+                ? JsonSerializer.SerializeToUtf8Bytes(value, type)
+                : JsonSerializer.SerializeToUtf8Bytes(value, subtype),
             context.ContentType ?? context.JsonMediaType
         );
-        return context.Protect(result, value, type);
+        return context.Protect(result, value, subtype ?? type);
     }
 
     /// <summary>

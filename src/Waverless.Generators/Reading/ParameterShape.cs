@@ -20,7 +20,14 @@ internal static class ParameterShape
 
     /// <summary>Returns whether the argument can be omitted.</summary>
     public static bool IsOptional(Parameter parameter) =>
-        parameter.HasExplicitDefaultValue || AcceptsNull(parameter.Type);
+        parameter.HasExplicitDefaultValue || AcceptsNull(parameter);
+
+    /// <summary>Returns whether a parameter is nullable, or has <c>EmptyBodyBehavior.Allow</c>.</summary>
+    public static bool AcceptsNull(Parameter parameter) =>
+        AcceptsNull(parameter.Type)
+        || parameter
+            .Attributes.SelectMany(attribute => attribute.NamedArguments)
+            .Any(argument => argument is { Key: "EmptyBodyBehavior", Value.Value: 1 });
 
     /// <summary>Returns whether the type accepts null, according to its annotation.</summary>
     public static bool AcceptsNull(ITypeSymbol type) =>

@@ -341,7 +341,7 @@ internal static class JsonPayload
             ? parameter.Type
             : ParameterShape.Underlying(parameter.Type)!;
         var read =
-            ParameterShape.AcceptsNull(parameter.Type) && json.Contains(parameter.Type)
+            ParameterShape.AcceptsNull(parameter) && json.Contains(parameter.Type)
                 ? "ReadJsonAsync"
                 : "ReadNeededJsonAsync";
         var value = $"await {PlainPayload.Payloads}.{read}(context, {json.Metadata(type)})";

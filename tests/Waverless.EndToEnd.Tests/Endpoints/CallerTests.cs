@@ -41,10 +41,12 @@ public sealed class CallerTests
         Assert.Equal("200 1", $"{await host.PostAsync("/a/count", "", $"{first};iat=2", Key)}");
         Assert.Equal("200 2", $"{await host.PostAsync("/a/count", "", second, Key)}");
 
-        var job = (await host.PostAsync("/a/count", "", first, Key, Later)).Headers["Location"];
+        var job = (await host.PostAsync("/a/count", "", first, Key + "0", Later)).Headers[
+            "Location"
+        ];
         Assert.NotEqual(
             job,
-            (await host.PostAsync("/a/count", "", second, Key, Later)).Headers["Location"]
+            (await host.PostAsync("/a/count", "", second, Key + "0", Later)).Headers["Location"]
         );
         Assert.Equal(404, (await host.SendAsync($"GET {job}", null, second)).Status);
         Assert.Equal(404, (await host.SendAsync($"DELETE {job}", null, second)).Status);

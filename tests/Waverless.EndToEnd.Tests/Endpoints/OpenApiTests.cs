@@ -27,6 +27,20 @@ public sealed class OpenApiTests
         );
         Assert.Equal("query A, header A, query B", Parameters("/generated/record", "get"));
         Assert.Equal("query a", Parameters("/generated/numbers", "get"));
+        Assert.Equal("path id required", Parameters("/generated/group/{id}", "post"));
+        Assert.Equal("path batch required", Parameters("/code/flows/{batch}", "post"));
+        Assert.Equal(
+            "string",
+            NameOf(paths["/generated/parsed"]!["get"]!["parameters"]![0]!["schema"]!)
+        );
+        Assert.Equal(
+            "1",
+            $"{paths["/generated/record"]!["get"]!["parameters"]![2]!["schema"]!["default"]}"
+        );
+        Assert.Equal(
+            "multipart/form-data Letterhead, application/x-www-form-urlencoded Letterhead",
+            Content(paths["/generated/model"]!["post"]!["requestBody"])
+        );
         Assert.Equal("query page", Parameters("/code/ship", "post"));
         Assert.Equal(
             "application/json Parcel",
@@ -124,7 +138,7 @@ public sealed class OpenApiTests
                     .AddWorkflow(
                         "code/flow",
                         (WorkflowContext _, Parcel parcel) => Task.FromResult(parcel),
-                        f => f.Post()
+                        f => f.Post().Post("flows/{batch}")
                     ),
             builder =>
                 builder

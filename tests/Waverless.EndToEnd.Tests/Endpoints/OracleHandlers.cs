@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.Extensions.Primitives;
 using Waverless.Functions;
 using static Waverless.Apps.HttpVerb;
@@ -258,6 +259,17 @@ public static class OracleHandlers
     public static IResult Created(Parcel parcel) => Results.Created("/parcels/1", parcel);
 
     [HttpTrigger(Get)]
+    public static Task<Stamp> Subtype() => Task.FromResult<Stamp>(new SpecialStamp(1, "rose"));
+
+    [HttpTrigger(Post)]
+    public static string EmptyBody(
+        [FromBody(EmptyBodyBehavior = EmptyBodyBehavior.Allow)] Parcel parcel
+    ) => Show(parcel);
+
+    [HttpTrigger("routed_form", Post), RequireAntiforgeryToken(false)]
+    public static string RoutedForm([FromForm] string a) => Show(a);
+
+    [HttpTrigger(Get)]
     public static IResult Redirect() => Results.Redirect("/elsewhere");
 
     [HttpTrigger(Get)]
@@ -307,6 +319,10 @@ public enum Size
 
 public sealed record Parcel(string To, int Weight);
 
+public record Stamp(int Cents);
+
+public sealed record SpecialStamp(int Cents, string Picture) : Stamp(Cents);
+
 public sealed record Code(string Text)
 {
     public static bool TryParse(string? text, [NotNullWhen(true)] out Code? code)
@@ -350,6 +366,7 @@ public sealed class Letterhead
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(Parcel))]
 [JsonSerializable(typeof(Code))]
+[JsonSerializable(typeof(Stamp))]
 [JsonSerializable(typeof(List<Parcel>))]
 [JsonSerializable(typeof(Dictionary<string, int>))]
 [JsonSerializable(typeof(int))]

@@ -24,6 +24,7 @@ public sealed class OracleTests
         "true",
         "False",
         "x",
+        "1,\"b,c\"",
         "a+b%2Bc%26%C3%BC",
         "Large",
         "large",

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.Text;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
@@ -70,7 +71,7 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, refusal.WithFunction(address));
         }
 
-        var payload = RequestInput.ToMessage(request, read.Payload.Bytes.ToArray());
+        var payload = RequestInput.ToMessage(request, BodyOf(read.Payload));
         if (payload.Length > bytesMax)
         {
             var tooLarge = PayloadReader.TooLarge(payload.Length, bytesMax);
@@ -146,6 +147,26 @@ internal sealed class DetachedCalls(
                 CommitFailures.ToResult(other, request.Function)
             ),
         };
+    }
+
+    /// <summary>Converts JSON to UTF-8, because messages have no charset.</summary>
+    private static byte[] BodyOf(in Payload payload)
+    {
+        var bytes = payload.Bytes.ToArray();
+        var isJson = payload.ContentType is { } type && WebPayload.IsJson(type);
+        try
+        {
+            return
+                isJson
+                && Charset.Of(payload.ContentType, out _) is { } encoding and not UTF8Encoding
+                ? Encoding.Convert(encoding, Encoding.UTF8, bytes)
+                : bytes;
+        }
+        catch (DecoderFallbackException)
+        {
+            // The function rejects the payload.
+            return bytes;
+        }
     }
 
     /// <summary>

@@ -6,6 +6,11 @@ internal interface IResponseSink
     /// <summary>Whether the response is known to have parts, which another node could not send.</summary>
     bool IsNeeded { get; }
 
-    /// <summary>Sends the next part of the body. The first call also sends status 200.</summary>
-    ValueTask WriteAsync(string contentType, ReadOnlyMemory<byte> part, CancellationToken ct);
+    /// <summary>Sends the next part of the body. The first call also sends the status and headers.</summary>
+    ValueTask WriteAsync(
+        string? contentType,
+        ResponseHead? head,
+        ReadOnlyMemory<byte> part,
+        CancellationToken ct
+    );
 }

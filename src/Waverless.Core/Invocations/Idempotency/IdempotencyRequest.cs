@@ -25,6 +25,8 @@ internal readonly record struct IdempotencyRequest(
     /// </summary>
     public FormerPrincipal? Former { get; private init; }
 
+    public bool IsHttp { get; private init; }
+
     public static IdempotencyRequest Of(
         InvocationRequest request,
         PartitionId home,
@@ -32,7 +34,10 @@ internal readonly record struct IdempotencyRequest(
     ) =>
         new(home, PrincipalOf(request), request.IdempotencyKey!, payload)
         {
-            Query = InputOf(request),
+            Query = MethodOf(request) is { } method
+                ? $"{method}\n{InputOf(request)}"
+                : InputOf(request),
+            IsHttp = request.Trigger == TriggerKind.Http,
             Former = FormerPrincipal.Of(request),
         };
 
@@ -65,6 +70,17 @@ internal readonly record struct IdempotencyRequest(
                     + "atomically. Idempotency keys require 'commit: atomic'."
             );
     }
+
+    /// <summary>
+    /// Returns the method of a request if it differs from that of the function's first trigger with a
+    /// body. Otherwise null, so that the keys of earlier releases still match.
+    /// </summary>
+    private static string? MethodOf(InvocationRequest request) =>
+        request is { HttpMethod: "POST" or "PUT" or "PATCH" or "DELETE", Target: { } function }
+        && function.Manifest.Http.FirstOrDefault(http => http.Verb != HttpVerb.Get)?.Method
+            != request.HttpMethod
+            ? request.HttpMethod
+            : null;
 
     private static string? InputOf(InvocationRequest request)
     {

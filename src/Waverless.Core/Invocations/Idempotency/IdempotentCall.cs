@@ -30,6 +30,12 @@ internal sealed class IdempotentCall(
     /// </summary>
     public byte[] NormalizedKey { get; } = [.. "json/"u8, .. recordKey];
 
+    /// <summary>
+    /// Key of the record that the same request has with <c>Prefer: respond-async</c>. Null if the call is
+    /// not an HTTP request.
+    /// </summary>
+    public byte[]? JobKey { get; init; }
+
     public PayloadFingerprint Fingerprint { get; } = fingerprint;
 
     /// <summary>
@@ -44,6 +50,11 @@ internal sealed class IdempotentCall(
         );
         var answer = StoredResponse.Of(Fingerprint.Exact, result, bodyBytesMax);
         var lifetimeMs = (long)retention.TotalMilliseconds;
+        if (JobKey is not null)
+        {
+            commit.RequireAbsent(JobKey, KeyArea.System);
+        }
+
         commit.RequireAbsent(RecordKey, KeyArea.System);
         commit.PutFor(RecordKey, answer.Encode(), lifetimeMs, KeyArea.System);
         if (Fingerprint.IsRewritten)

@@ -39,7 +39,12 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             recordKey,
             PayloadFingerprint.Of(request.Payload.Bytes).With(request.Query),
             commits.Retention
-        );
+        )
+        {
+            JobKey = request.IsHttp
+                ? IdempotencyScope.OfMessage(request.Principal, function.Address, request.Key)
+                : null,
+        };
         if (request.Former is not { } former)
         {
             return RunAsync(function, call, deadline, run, ct);
@@ -140,7 +145,13 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
     {
         if (await ReadAsync(call.Home, call.RecordKey) is not { } record)
         {
-            return null;
+            return call.JobKey is { } job && await ReadAsync(call.Home, job) is not null
+                ? InvocationResult.Fail(
+                    InvocationStatus.IdempotencyKeyReused,
+                    $"The idempotency key has already started a job of '{function.Address}'. Repeat the "
+                        + "request with 'Prefer: respond-async' to get the address of that job."
+                )
+                : null;
         }
 
         if (StoredResponse.Decode(record) is not { } answer)

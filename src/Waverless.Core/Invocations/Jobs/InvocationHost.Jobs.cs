@@ -1,3 +1,5 @@
+using System.Text;
+using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -54,8 +56,31 @@ internal sealed partial class InvocationHost : IJobHost
                 tag,
                 TimeSpan.FromMicroseconds(MicrosSinceBegin),
                 _progress?.Last,
-                result
+                HideIfSecret(result)
             );
         }
+    }
+
+    /// <summary>
+    /// Marks a whole result as sensitive if it repeats a sensitive input outside the marked fields. The
+    /// input is no longer known when an operator reads the result.
+    /// </summary>
+    private InvocationResult HideIfSecret(in InvocationResult result)
+    {
+        if (Function.Sensitive is not { } fields)
+        {
+            return result;
+        }
+
+        var masked = fields.ApplyToResponse(new(result.Body), result.ContentType, [], int.MaxValue);
+        var text = Encoding.UTF8.GetString(masked.Bytes.Span);
+        return WithoutSecrets(text) == text
+            ? result
+            : result with
+            {
+                Head = (result.Head ?? new ResponseHead(200, [])).WithSensitive([
+                    FunctionManifest.WholeResponse,
+                ]),
+            };
     }
 }

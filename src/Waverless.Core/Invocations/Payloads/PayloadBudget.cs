@@ -3,7 +3,7 @@ using Waverless.Diagnostics;
 
 namespace Waverless.Invocations;
 
-/// <summary>Limits the memory of the streamed payloads that a node has buffered. Thread-safe.</summary>
+/// <summary>Limits the memory of the streams that a node has buffered. Thread-safe.</summary>
 /// <remarks>
 /// Bytes count when they arrive, so a client cannot occupy the budget by announcing a body. A payload
 /// that does not fit is rejected. Waiting would deadlock once partial payloads have filled the budget.
@@ -14,6 +14,10 @@ internal sealed class PayloadBudget
     /// Length up to which a payload is not counted, so that large uploads cannot displace small calls.
     /// </summary>
     public const int UncountedBytesMax = 64 << 10;
+
+    /// <summary>Size above which even the only payload would exhaust the heap.</summary>
+    private static readonly long SingleBytesMax =
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
 
     private readonly long _bytesMax;
     private long _bytes;
@@ -37,6 +41,9 @@ internal sealed class PayloadBudget
     /// <summary>Returns an empty lease for a payload. Null if the payload is already in memory.</summary>
     public Lease? Open(in Payload payload) => payload.Reader is null ? null : new Lease(this);
 
+    /// <summary>Returns an empty lease for a response.</summary>
+    public Lease Open() => new(this);
+
     /// <summary>The share of one payload. Dispose it when the call has ended. Not thread-safe.</summary>
     internal sealed class Lease(PayloadBudget budget) : IDisposable
     {
@@ -51,6 +58,16 @@ internal sealed class PayloadBudget
             if (bytes <= UncountedBytesMax)
             {
                 return null;
+            }
+
+            if (bytes > SingleBytesMax)
+            {
+                Dispose();
+                return InvocationResult.Fail(
+                    InvocationStatus.PayloadTooLarge,
+                    $"Buffering the content needs more than {SingleBytesMax} bytes, which is half of the "
+                        + "node's memory. Stream it without an idempotency key, or use a blob."
+                );
             }
 
             while (true)
@@ -81,7 +98,7 @@ internal sealed class PayloadBudget
         private InvocationResult Exhausted() =>
             InvocationResult.Fail(
                 InvocationStatus.Overloaded,
-                $"Other requests use the node's {budget._bytesMax} bytes for request bodies "
+                $"Other requests use the node's {budget._bytesMax} bytes for bodies "
                     + "(Waverless:BufferedBytesMax); try again later."
             );
     }

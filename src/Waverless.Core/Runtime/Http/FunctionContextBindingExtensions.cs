@@ -92,7 +92,9 @@ public static class FunctionContextBindingExtensions
         string name,
         bool isOptional
     ) =>
-        RequestValue.ReadAll(context, part, name, ValueParser<string>()) is { Length: > 0 } texts
+        part == RequestPart.Header && context.TryGetRequestValue<string>(part, name, out var line)
+            ? new StringValues(line)
+        : RequestValue.ReadAll(context, part, name, ValueParser<string>()) is { Length: > 0 } texts
             ? texts
         : isOptional ? default(StringValues?)
         : throw RequestValue.Missing(context, part, name, typeof(string));

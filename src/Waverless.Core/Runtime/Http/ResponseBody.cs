@@ -9,13 +9,26 @@ namespace Waverless.Runtime;
 /// </summary>
 /// <param name="context">Context of the invocation.</param>
 /// <param name="contentType">Media type, unless the function sets another before the first part.</param>
-internal sealed class ResponseBody(FunctionContext context, string contentType) : Stream
+internal sealed class ResponseBody(FunctionContext context, string? contentType) : Stream
 {
     /// <summary>Maximum size of a collected response, in bytes.</summary>
     public const int CollectedBytesMax = 64 << 20;
 
+    /// <summary>Size of a buffer up to which it does not count towards the node's budget.</summary>
+    private const int UncountedBytesMax = 4 << 20;
+
     private readonly IResponseSink? _sink = context.Call.Request?.Sink;
     private readonly ArrayBufferWriter<byte> _collected = new();
+    private PayloadBudget.Lease? _lease;
+    private bool _hasStarted;
+
+    /// <summary>Number of bytes that are collected before the first part is sent.</summary>
+    public long HeldBytesMax { get; init; } = -1;
+
+    /// <summary>
+    /// Returns the media type, the status and the headers of an <c>IResult</c>. Null for other responses.
+    /// </summary>
+    public Func<(string? Type, ResponseHead? Head)>? Describe { get; init; }
 
     public override bool CanRead => false;
 
@@ -32,28 +45,52 @@ internal sealed class ResponseBody(FunctionContext context, string contentType) 
     }
 
     /// <summary>The result of the invocation. Its body is empty if the parts were sent.</summary>
-    public InvocationResult Result =>
-        InvocationResult.Completed(_collected.WrittenMemory, MediaType);
+    public InvocationResult Result
+    {
+        get
+        {
+            var (type, head) = Head;
+            return InvocationResult.Completed(_collected.WrittenMemory, type) with { Head = head };
+        }
+    }
 
-    private string MediaType => context.ContentType ?? contentType;
+    private (string? Type, ResponseHead? Head) Head =>
+        Describe?.Invoke() ?? (context.ContentType ?? contentType, null);
 
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer,
         CancellationToken cancellationToken = default
     )
     {
-        if (_sink is null)
+        if (
+            _sink is null
+            || (!_hasStarted && _collected.WrittenCount + (long)buffer.Length <= HeldBytesMax)
+        )
         {
             Collect(buffer.Span);
             return;
         }
 
+        var (type, head) = _hasStarted ? default : Head;
+        _hasStarted = true;
         await context.UseConnectionAsync(async ended =>
         {
-            await _sink.WriteAsync(MediaType, buffer, ended);
+            if (_collected.WrittenCount > 0)
+            {
+                await _sink.WriteAsync(type, head, _collected.WrittenMemory, ended);
+                _collected.ResetWrittenCount();
+            }
+
+            await _sink.WriteAsync(type, head, buffer, ended);
             return true;
         });
     }
+
+    /// <summary>Sends what was written synchronously after the response had started.</summary>
+    public ValueTask CompleteAsync() =>
+        _hasStarted && _collected.WrittenCount > 0
+            ? WriteAsync(ReadOnlyMemory<byte>.Empty)
+            : default;
 
     public override Task WriteAsync(
         byte[] buffer,
@@ -67,7 +104,7 @@ internal sealed class ResponseBody(FunctionContext context, string contentType) 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override void Write(byte[] buffer, int offset, int count) =>
-        throw new NotSupportedException();
+        Collect(buffer.AsSpan(offset, count));
 
     public override int Read(byte[] buffer, int offset, int count) =>
         throw new NotSupportedException();
@@ -76,16 +113,37 @@ internal sealed class ResponseBody(FunctionContext context, string contentType) 
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
+    protected override void Dispose(bool disposing)
+    {
+        _lease?.Dispose();
+        base.Dispose(disposing);
+    }
+
     private void Collect(ReadOnlySpan<byte> part)
     {
         context.CancellationToken.ThrowIfCancellationRequested();
-        if (part.Length > CollectedBytesMax - _collected.WrittenCount)
+        if (Describe is null && part.Length > CollectedBytesMax - _collected.WrittenCount)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
                 $"The response of '{context.Address}' exceeds {CollectedBytesMax} bytes, and cannot be "
                     + "streamed to this caller. Store the content as a blob and return the blob."
             );
+        }
+
+        // The buffer doubles when it grows.
+        var bytes = 2L * (_collected.WrittenCount + part.Length);
+        if (bytes > UncountedBytesMax)
+        {
+            _lease ??= (context.Host as InvocationHost)?.Runner.Invoker.Budget.Open();
+            if (_lease?.Grow(bytes) is { } refusal)
+            {
+                var isBusy = refusal.Status == InvocationStatus.Overloaded;
+                throw new InvocationRefusedException(
+                    isBusy ? refusal.Status : InvocationStatus.TooLarge,
+                    refusal.Error!
+                );
+            }
         }
 
         _collected.Write(part);

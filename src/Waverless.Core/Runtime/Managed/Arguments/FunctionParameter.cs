@@ -18,11 +18,18 @@ internal sealed record FunctionParameter(
     /// <summary>
     /// Whether the parameter accepts null. True for code without nullability annotations.
     /// </summary>
-    public bool AcceptsNull => Nullability is not NullabilityState.NotNull;
+    public bool AcceptsNull => Nullability is not NullabilityState.NotNull || AllowsEmptyBody;
 
     /// <summary>Whether the parameter is nullable or has a default value.</summary>
     public bool IsOptional =>
-        Declaration.HasDefaultValue || Nullability is NullabilityState.Nullable;
+        Declaration.HasDefaultValue || Nullability is NullabilityState.Nullable || AllowsEmptyBody;
+
+    /// <summary>Whether the parameter has <c>[FromBody(EmptyBodyBehavior = Allow)]</c>.</summary>
+    private bool AllowsEmptyBody =>
+        Declaration
+            .GetCustomAttributesData()
+            .SelectMany(attribute => attribute.NamedArguments)
+            .Any(argument => argument is { MemberName: "EmptyBodyBehavior", TypedValue.Value: 1 });
 
     /// <summary>
     /// Default value of the parameter. Null if there is none, or if it is the default value of a

@@ -34,6 +34,26 @@ internal static class WebPayload
     public static JsonTypeInfo<T> TypeOf<T>(FunctionContext context, JsonTypeInfo<T> type) =>
         (JsonTypeInfo<T>)TypeOf(context, (JsonTypeInfo)type);
 
+    /// <summary>
+    /// Returns the metadata of a result's run-time type, by which minimal APIs serialize it. Null if the
+    /// declared type applies.
+    /// </summary>
+    public static JsonTypeInfo? SubtypeOf(
+        FunctionContext context,
+        object? value,
+        JsonTypeInfo declared
+    ) =>
+        value?.GetType() is { } type
+        && type != declared.Type
+        && declared is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
+        && context.IsStrict
+        && (
+            declared.Options.TryGetTypeInfo(type, out var own)
+            || context.HostJson?.TryGetTypeInfo(type, out own) == true
+        )
+            ? own
+            : null;
+
     /// <summary>Returns the payload as text, decoded with the charset of the request.</summary>
     /// <exception cref="InvocationRefusedException">
     /// The charset is unknown, or the payload is not valid text in that charset.

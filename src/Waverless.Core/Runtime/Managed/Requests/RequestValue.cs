@@ -46,9 +46,7 @@ internal static class RequestValue
         {
             RequestPart.Query => WebPayload.QueryValuesOf(context, name),
             RequestPart.Form => context.Form.ValuesOf(name),
-            _ => Find(context, part, name)
-                ?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-                ?? [],
+            _ => SplitHeader(Find(context, part, name) ?? ""),
         };
         return [.. texts.Select(text => Parse(context, part, name, parser, text))];
     }
@@ -78,6 +76,27 @@ internal static class RequestValue
             : $"this call is of kind {context.Trigger} and has no {place}. Make the parameter "
                 + "nullable to accept such calls.";
         return Reject(name, $"'{context.Address}' needs the {Kind(part)} '{name}', but {why}");
+    }
+
+    /// <summary>Splits a header at the commas outside quotation marks, and removes those marks.</summary>
+    private static List<string> SplitHeader(string text)
+    {
+        var (values, start, isQuoted) = (new List<string>(), 0, false);
+        for (var end = 0; end <= text.Length; end++)
+        {
+            if (end == text.Length || (text[end] == ',' && !isQuoted))
+            {
+                var value = text[start..end].Trim();
+                values.Add(value is ['"', .. var quoted, '"'] ? quoted : value);
+                start = end + 1;
+            }
+            else if (text[end] == '"')
+            {
+                isQuoted = !isQuoted;
+            }
+        }
+
+        return values.FindAll(value => value.Length > 0);
     }
 
     private static T Parse<T>(
