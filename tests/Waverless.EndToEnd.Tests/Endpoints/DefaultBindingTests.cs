@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Functions;
 
 namespace Waverless.EndToEnd.Endpoints;
 
