@@ -102,6 +102,12 @@ internal sealed class ShardRelease(LeaseParts parts)
         }
         catch
         {
+            // The events of these shards are held. Closed shards are loaded again, which resumes them.
+            foreach (var shard in shards)
+            {
+                parts.Owners.Close(shard);
+            }
+
             SetReleasing(shards, false);
             throw;
         }

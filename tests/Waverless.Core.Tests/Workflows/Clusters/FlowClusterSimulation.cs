@@ -200,11 +200,25 @@ internal sealed class FlowClusterSimulation
                 continue;
             }
 
-            Assert.True(
-                _sim.Loop.Clock.Elapsed < end,
-                $"'{id}' has not ended {EndTimeout} after the last fault: {workflow?.State} "
-                    + $"[{string.Join(", ", workflow?.WaitsFor ?? [])}] {workflow?.Error}"
-            );
+            if (_sim.Loop.Clock.Elapsed >= end)
+            {
+                var steps = await Outside.TryAsync(async workflows =>
+                    await workflows.ReadHistoryAsync(Outside.Workflows[id], id)
+                );
+                Assert.Fail(
+                    $"'{id}' has not ended {EndTimeout} after the last fault: {workflow?.State} "
+                        + $"[{string.Join(", ", workflow?.WaitsFor ?? [])}] {workflow?.Error}\n"
+                        + string.Join(
+                            '\n',
+                            steps?.Select(step =>
+                                $"{step.Number} {step.Kind} {step.Name} {step.StartedAt:ss.fff} {step.EndedAt:ss.fff}"
+                            ) ?? []
+                        )
+                        + "\n"
+                        + string.Join('\n', _sim.Nodes.Values.Select(Describe))
+                );
+            }
+
             await _sim.Loop.DelayAsync(0.5);
         }
 

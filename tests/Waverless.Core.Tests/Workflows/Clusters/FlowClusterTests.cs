@@ -24,6 +24,12 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     public void Failovers_with_a_database_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: true);
 
+    /// <summary>With this seed, a node hangs while it releases shards, and then keeps them.</summary>
+    [FullRunFact]
+    [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store)]
+    public void Events_resume_after_the_release_of_their_shard_has_failed() =>
+        Assert.Null(Difference(34, Disturbed(34, hasDatabase: true).Run()));
+
     [Fact]
     public void Without_faults_each_step_runs_once_and_each_effect_happens_once()
     {
