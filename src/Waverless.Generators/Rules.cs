@@ -169,6 +169,31 @@ internal static class Rules
         "'{0}' in the code of a step {1}"
     );
 
+    public static readonly DiagnosticDescriptor StepAssigns = Warning(
+        "WVL028",
+        "A step assigns a variable of the workflow",
+        "The step assigns '{0}', but a recorded step does not run again when the workflow continues; return "
+            + "the value from the step"
+    );
+
+    public static readonly DiagnosticDescriptor StepNotAwaited = Warning(
+        "WVL029",
+        "A step is not awaited",
+        "The step is not awaited, so it can be cancelled when the workflow ends; await it"
+    );
+
+    public static readonly DiagnosticDescriptor WorkflowStatic = Warning(
+        "WVL030",
+        "Workflow code uses static state",
+        "'{0}' can have a different value on each replay of the workflow; use it in '{1}.Step'"
+    );
+
+    public static readonly DiagnosticDescriptor WaitInWhenAny = Warning(
+        "WVL031",
+        "A wait for an event competes in Task.WhenAny",
+        "If this wait loses, it still receives the next event; use '{0}.Race', or pass a timeout to the wait"
+    );
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 

@@ -80,6 +80,11 @@ public sealed class WorkflowAnalyzerTests
     )]
     [InlineData("await flow.Step(id, () => Task.WhenAll(ids.Select(i => bank.PayAsync(i))));")]
     [InlineData("await flow.Step(id, Pay);")]
+    [InlineData("await flow.Step(id, async () => { var n = 0; n++; s_runs += n; });")]
+    [InlineData("await flow.Race(() => flow.WaitForEvent(id), () => flow.Step(id, Pay));")]
+    [InlineData(
+        "var e = flow.WaitForEvent(id); while (await Task.WhenAny(e, flow.Sleep(day)) != e) { }"
+    )]
     [InlineData("await flow.Step(id, new Func<Task>(sql.OpenAsync));")]
     [InlineData("await flow.Step(id, (Func<CancellationToken, Task>)stream.FlushAsync);")]
     [InlineData("await flow.Step(id, Run); Task Run() => Inner(); Task Inner() => Task.Delay(1);")]
@@ -241,6 +246,7 @@ public sealed class WorkflowAnalyzerTests
                 IBank bank, HttpClient http, TimeProvider time, Stream stream, ILogger<Claims> log, ShopDb db,
                 System.Data.Common.DbConnection sql, IKvStore store, IFunctionInvoker invoker)
             {
+                private static int s_runs;
                 private readonly Random _random = new();
                 private readonly Stopwatch _uptime = Stopwatch.StartNew();
                 private readonly TaskCompletionSource _ready = new();

@@ -34,6 +34,56 @@ public static class WorkflowMistakes
                 "flow.Step"
             },
             { "WVL024", "await Task.Delay(1);", "Task.Delay(1)", "use 'await flow.Sleep(time)'" },
+            {
+                "WVL028",
+                "var n = 0; await flow.Step(id, async () => { n++; });",
+                "n++",
+                "return the value"
+            },
+            {
+                "WVL028",
+                "await flow.Step(id, async () => { ids[0] = id; });",
+                "ids[0] = id",
+                "'ids'"
+            },
+            { "WVL029", "_ = flow.Step(id, Pay);", "flow.Step(id, Pay)", "await it" },
+            { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
+            {
+                "WVL031",
+                "await Task.WhenAny(flow.WaitForEvent(id), flow.Sleep(day));",
+                "flow.WaitForEvent(id)",
+                "flow.Race"
+            },
+            {
+                "WVL031",
+                "var e = flow.WaitForEvent(id); await Task.WhenAny(e, flow.Sleep(day));",
+                "flow.WaitForEvent(id)",
+                "flow.Race"
+            },
+            {
+                "WVL024",
+                "_ = Task.WhenEach(flow.Call(id));",
+                "Task.WhenEach(flow.Call(id))",
+                "WhenAny"
+            },
+            {
+                "WVL024",
+                "var s = new CancellationTokenSource(); await s.CancelAsync();",
+                "s.CancelAsync()",
+                "'Cancel'"
+            },
+            {
+                "WVL024",
+                "var g = new SemaphoreSlim(1); await g.WaitAsync(flow.CancellationToken);",
+                "g.WaitAsync(flow.CancellationToken)",
+                "without a token"
+            },
+            {
+                "WVL024",
+                "await Ask().ConfigureAwait(false); async Task Ask() => await flow.Call(id);",
+                "Ask().ConfigureAwait(false)",
+                "remove it"
+            },
             { "WVL024", "Thread.Sleep(1);", "Thread.Sleep(1)", "flow.Sleep" },
             { "WVL024", "_ = new PeriodicTimer(day);", "new PeriodicTimer(day)", "flow.Sleep" },
             { "WVL024", "await Task.Run(() => 1);", "Task.Run(() => 1)", "flow.Step" },

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
@@ -44,8 +45,33 @@ internal static class UnrecordedWaits
             or "System.Threading.CancellationTokenSource.CancelAfter"
                 when use.Parameters.Any(IsTimeout) =>
                 $"for a timeout, use 'await Task.WhenAny(task, {flow}.Sleep(time))'",
+            "System.Threading.SemaphoreSlim.WaitAsync" when use.Parameters.Any() =>
+                "call it without a token",
+            "System.Threading.CancellationTokenSource.CancelAsync" => "use 'Cancel'",
+            $"{Task}.WhenEach" => "use 'Task.WhenAny' in a loop",
+            $"{Task}.ConfigureAwait" when LeavesWorkflow(use) =>
+                "remove it, or add it to each await in the called method",
             _ => null,
         };
+
+    /// <summary>
+    /// Returns whether <c>ConfigureAwait(false)</c> follows a method that awaits without it. The caller
+    /// then continues on the thread pool.
+    /// </summary>
+    private static bool LeavesWorkflow(MemberUse use) =>
+        use.Arguments is [{ Value.ConstantValue.Value: false }]
+        && use.Receiver?.WithoutConversions() is IInvocationOperation call
+        && call.TargetMethod.DeclaringSyntaxReferences.SelectMany(source =>
+                source
+                    .GetSyntax()
+                    .DescendantNodes(node => node is not AnonymousFunctionExpressionSyntax)
+            )
+            .OfType<AwaitExpressionSyntax>()
+            .Any(awaited =>
+                !awaited
+                    .Expression.ToString()
+                    .EndsWith("ConfigureAwait(false)", StringComparison.Ordinal)
+            );
 
     private static bool IsTimeout(IParameterSymbol parameter) =>
         parameter.Type is { Name: "TimeSpan" } or { SpecialType: SpecialType.System_Int32 };

@@ -17,7 +17,11 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.WorkflowThread,
             Rules.WorkflowBlocks,
             Rules.WorkflowEffect,
-            Rules.ContextInStep
+            Rules.ContextInStep,
+            Rules.StepAssigns,
+            Rules.StepNotAwaited,
+            Rules.WorkflowStatic,
+            Rules.WaitInWhenAny
         );
 
     public override void Initialize(AnalysisContext context)
@@ -70,13 +74,16 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 
     private static IEnumerable<Diagnostic> Check(WorkflowCode code)
     {
-        var findings = code.InSteps.Select(CheckInStep).ToList();
+        var findings = code
+            .InSteps.Select(one => CheckInStep(one) ?? LostState.CheckInStep(one, code))
+            .ToList();
         foreach (var (operation, flow) in code.InWorkflows)
         {
             findings.Add(
                 UnrepeatableValues.Check(operation, flow, code)
                     ?? UnrecordedWaits.Check(operation, flow, code)
                     ?? UnrecordedEffects.Check(operation, flow, code)
+                    ?? LostState.Check(operation, flow)
             );
         }
 

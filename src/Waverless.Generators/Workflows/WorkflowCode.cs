@@ -77,6 +77,9 @@ internal sealed class WorkflowCode
             _ => false,
         };
 
+    /// <summary>Returns whether a function is workflow code.</summary>
+    public bool IsWorkflow(ISymbol function) => _workflows.ContainsKey(function);
+
     /// <summary>Returns the operations of the function that declares a variable.</summary>
     public IEnumerable<IOperation> OperationsAround(ILocalSymbol variable) =>
         OperationsOf(variable.ContainingSymbol);
