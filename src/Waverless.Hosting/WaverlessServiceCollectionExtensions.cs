@@ -143,6 +143,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<IWorkflows>(provider =>
             provider.GetRequiredService<Node>().Workflows
         );
+        services.AddSingleton(_ => new SingletonTypes(services));
         services.AddSingleton<AppInstaller>();
         services.AddSingleton<AppVersions>();
         services.AddSingleton<ITriggerSwitch>(provider =>

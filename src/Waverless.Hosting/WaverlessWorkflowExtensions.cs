@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
 using Waverless.Hosting;
 using Waverless.Runtime.Managed;
 using Waverless.Workflows;
@@ -94,5 +94,5 @@ public static class WaverlessWorkflowExtensions
     [RequiresUnreferencedCode(ReflectionMessage)]
     [RequiresDynamicCode(ReflectionMessage)]
     private static JsonTypeInfo<T> TypeOf<T>() =>
-        (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+        (JsonTypeInfo<T>)WebJson.Options.GetTypeInfo(typeof(T));
 }

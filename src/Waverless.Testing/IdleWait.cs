@@ -1,6 +1,7 @@
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Nodes;
+using Waverless.Workflows;
 
 namespace Waverless.Testing;
 
@@ -128,6 +129,32 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
 
         return await running;
+    }
+
+    /// <summary>Waits for the end of a workflow, at most for the test's time limit.</summary>
+    /// <exception cref="TimeoutException">The workflow has not ended within the time limit.</exception>
+    public async ValueTask<Workflow?> WaitForWorkflowAsync(
+        Func<CancellationToken, ValueTask<Workflow?>> wait,
+        Func<ValueTask<Workflow?>> find,
+        CancellationToken ct
+    )
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(Limit);
+        try
+        {
+            return await wait(limit.Token);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            var workflow = await find();
+            throw new TimeoutException(
+                $"The workflow '{workflow?.Id}' has not ended after {Limit.TotalSeconds} s. "
+                    + $"It is in the state {workflow?.State}, "
+                    + $"and waits for: {workflow?.Error ?? string.Join(", ", workflow?.WaitsFor ?? [])}. "
+                    + "In a test, time passes only in AdvanceAsync."
+            );
+        }
     }
 
     /// <summary>

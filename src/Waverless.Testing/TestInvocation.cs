@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Invocations;
 
 namespace Waverless.Testing;
@@ -37,7 +38,7 @@ public sealed record TestInvocation
     /// <summary>Reads the payload as JSON.</summary>
     /// <typeparam name="T">Type of the payload.</typeparam>
     /// <exception cref="JsonException">The payload is not valid JSON for the type.</exception>
-    public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, JsonSerializerOptions.Web);
+    public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, WebJson.Options);
 
     /// <summary>Describes the invocation for the messages of failed assertions.</summary>
     public override string ToString() =>

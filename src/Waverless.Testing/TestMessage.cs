@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Binary;
 
 namespace Waverless.Testing;
 
@@ -30,7 +31,7 @@ public sealed record TestMessage
     /// <summary>Reads the message as JSON.</summary>
     /// <typeparam name="T">Type of the message.</typeparam>
     /// <exception cref="JsonException">The message is not valid JSON for the type.</exception>
-    public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, JsonSerializerOptions.Web);
+    public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, WebJson.Options);
 
     /// <summary>Returns a description of the message for assertion failures.</summary>
     public override string ToString() => $"{Function}: {Text}";

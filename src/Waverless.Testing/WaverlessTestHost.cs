@@ -1,5 +1,4 @@
 using System.Security.Claims;
-using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Binary;
@@ -33,6 +32,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         _node = services.GetRequiredService<Node>();
         Faults.Engine = services.GetRequiredService<IStorageEngine>() as MemoryStorageEngine;
         _idle = new IdleWait(session, _node);
+        _node.Workflows.LimitWait = _idle.WaitForWorkflowAsync;
     }
 
     /// <summary>Services of the host.</summary>
@@ -316,9 +316,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     }
 
     private static T? Read<T>(in InvocationResult result) =>
-        result.Body.IsEmpty
-            ? default
-            : JsonSerializer.Deserialize<T>(result.Body.Span, JsonSerializerOptions.Web);
+        WebJson.Read(result.Body.Span, result.ContentType, WebJson.TypeOf<T>());
 
     private static Payload ToPayload(object? payload) =>
         payload switch
@@ -328,14 +326,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             byte[] bytes => Payload.From(bytes),
             ReadOnlyMemory<byte> bytes => Payload.From(bytes),
             Payload given => given,
-            _ => Payload.From(
-                JsonSerializer.SerializeToUtf8Bytes(
-                    payload,
-                    payload.GetType(),
-                    JsonSerializerOptions.Web
-                ),
-                WebJson.MediaType
-            ),
+            _ => Payload.From(WebJson.Write(payload), WebJson.MediaType),
         };
 
     private sealed class TestInvoker(WaverlessTestHost host) : IFunctionInvoker

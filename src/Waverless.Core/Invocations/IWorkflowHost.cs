@@ -27,6 +27,9 @@ internal interface IWorkflowHost
     /// <summary>Revision of the commit that contains the event of the invocation.</summary>
     ulong EventRevision { get; }
 
+    /// <summary>The event of the invocation and its lane. Null if another node owns the event.</summary>
+    (FunctionLane Lane, PendingEvent Event)? Source { get; }
+
     /// <summary>Converts a failure of the store to the error of the invocation.</summary>
     InvocationRefusedException ToException(StorageException failure);
 

@@ -58,7 +58,13 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
         var (found, scanned) = (0, 0);
         while (true)
         {
-            range = range with { Limit = Math.Min(query.Limit, JobLimits.ScannedMax - scanned) };
+            range = range with
+            {
+                Limit =
+                    scanned < JobLimits.ScannedMax
+                        ? Math.Min(query.Limit, JobLimits.ScannedMax - scanned)
+                        : JobLimits.ScannedMax,
+            };
             var page = await engine.ScanAsync(partition, range, ReadOptions.System, ct);
             foreach (var entry in page.Entries)
             {
@@ -75,7 +81,7 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
                 }
 
                 if (
-                    (found >= query.Limit || scanned >= JobLimits.ScannedMax)
+                    (found >= query.Limit || (found > 0 && scanned >= JobLimits.ScannedMax))
                     && page.Next is not null
                 )
                 {

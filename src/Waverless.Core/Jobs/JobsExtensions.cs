@@ -68,5 +68,5 @@ public static class JobsExtensions
         T value,
         JobOptions? options = null,
         CancellationToken ct = default
-    ) => jobs.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>(), options, ct);
+    ) => jobs.EnqueueJsonAsync(function, value, WebJson.InputOf<T>(), options, ct);
 }

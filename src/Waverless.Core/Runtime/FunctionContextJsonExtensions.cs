@@ -163,11 +163,7 @@ public static class FunctionContextJsonExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var address = FunctionAddress.Parse(function);
-        var body = JsonSerializer.SerializeToUtf8Bytes(
-            input,
-            input?.GetType() ?? typeof(object),
-            JsonSerializerOptions.Web
-        );
+        var body = WebJson.Write(input);
         var result = await context.CallAsync(address, Payload.From(body, WebJson.MediaType));
         return CallResponse.Read(context.Address, address, result, WebJson.TypeOf<TOut>());
     }

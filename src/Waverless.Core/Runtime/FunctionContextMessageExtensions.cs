@@ -101,7 +101,7 @@ public static class FunctionContextMessageExtensions
         this FunctionContext context,
         string function,
         T value
-    ) => context.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>());
+    ) => context.EnqueueJsonAsync(function, value, WebJson.InputOf<T>());
 
     /// <inheritdoc
     /// cref="EnqueueJsonAsync{T}(FunctionContext, string, T, JsonTypeInfo{T}, MessageOptions?)"/>
@@ -112,7 +112,7 @@ public static class FunctionContextMessageExtensions
         string function,
         T value,
         MessageOptions options
-    ) => context.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>(), options);
+    ) => context.EnqueueJsonAsync(function, value, WebJson.InputOf<T>(), options);
 
     private static async ValueTask CommitAsync(FunctionContext context, KvBatch batch)
     {

@@ -40,9 +40,13 @@ public static class FunctionContextWorkflowExtensions
             ?? throw new NotSupportedException("This host does not support workflows.");
         var id = options?.Id ?? host.Records.NewKey();
         var json = JsonSerializer.SerializeToUtf8Bytes(input, type);
+        var start =
+            options?.RestartIfEnded == true
+                ? WorkflowMessage.Restart
+                : new(WorkflowInputKind.Start);
         return StartAsync(
             context,
-            WorkflowMessage.Start(function, id, json, options?.Delay ?? default)
+            WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default)
         );
     }
 
@@ -55,7 +59,7 @@ public static class FunctionContextWorkflowExtensions
         string function,
         T input,
         WorkflowOptions? options = null
-    ) => context.StartWorkflowAsync(function, input, WebJson.TypeOf<T>(), options);
+    ) => context.StartWorkflowAsync(function, input, WebJson.InputOf<T>(), options);
 
     /// <summary>
     /// Sends an event to a workflow. Has no effect if there is no such workflow, or if it has ended.
@@ -111,7 +115,29 @@ public static class FunctionContextWorkflowExtensions
         string id,
         string name,
         T data
-    ) => context.RaiseWorkflowEventAsync(function, id, name, data, WebJson.TypeOf<T>());
+    ) => context.RaiseWorkflowEventAsync(function, id, name, data, WebJson.InputOf<T>());
+
+    /// <summary>
+    /// Cancels a workflow when the function commits. Has no effect if the workflow is not running.
+    /// </summary>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="function">
+    /// Function with the workflow's code. The caller must declare it in <c>Sends</c>.
+    /// </param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <exception cref="InvocationRefusedException">The function may not send to the workflow.</exception>
+    public static ValueTask CancelWorkflowAsync(
+        this FunctionContext context,
+        string function,
+        string id
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return CommitAsync(
+            context,
+            WorkflowMessage.Create(function, id, new(WorkflowInputKind.Cancel), default)
+        );
+    }
 
     private static async ValueTask<string> StartAsync(FunctionContext context, Message message)
     {

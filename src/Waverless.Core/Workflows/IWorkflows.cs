@@ -28,6 +28,22 @@ public interface IWorkflows
         CancellationToken ct = default
     );
 
+    /// <summary>Starts a workflow. Returns false if a workflow with the same id exists.</summary>
+    /// <param name="function">Function with the workflow's code, as <c>app/function</c>.</param>
+    /// <param name="input">Input of the workflow, at most 1 MiB.</param>
+    /// <param name="options">Id and delay.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <inheritdoc cref="StartAsync" path="/exception"/>
+    ValueTask<bool> TryStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct = default
+    ) =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(TryStartAsync)}."
+        );
+
     /// <summary>
     /// Returns the status of a workflow. Null if there is no such workflow, or if its status is no longer
     /// kept.

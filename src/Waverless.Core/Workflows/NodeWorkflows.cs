@@ -15,6 +15,14 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Limits each wait for the end of a workflow. Null outside of tests.</summary>
+    public Func<
+        Func<CancellationToken, ValueTask<Workflow?>>,
+        Func<ValueTask<Workflow?>>,
+        CancellationToken,
+        ValueTask<Workflow?>
+    >? LimitWait { get; set; }
+
     public async ValueTask<string> StartAsync(
         string function,
         ReadOnlyMemory<byte> input = default,
@@ -23,22 +31,47 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     )
     {
         CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var id = options?.Id ?? commits.Jobs.NewKey();
+        await TryStartAsync(function, input, (options ?? new()) with { Id = id }, ct);
+        return id;
+    }
+
+    public async ValueTask<bool> TryStartAsync(
+        string function,
+        ReadOnlyMemory<byte> input,
+        WorkflowOptions options,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(options);
+        var id =
+            options.Id ?? throw new ArgumentException("The options have no id.", nameof(options));
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         WorkflowMessage.EnsureDeployed(commits.Catalog, address);
-        var id = options?.Id ?? commits.Jobs.NewKey();
-        var message = WorkflowMessage.Start(
-            function,
-            id,
-            input.ToArray(),
-            options?.Delay ?? default
-        );
+        var message = WorkflowMessage.Start(function, id, input.ToArray(), options.Delay);
+        var key = WorkflowRecords.KeyOf(address.Function, id);
         var commit = new Commit();
-        commit.RequireAbsent(WorkflowRecords.KeyOf(address.Function, id), KeyArea.System);
-        WorkflowRecords.PutStarting(commit, address, id, commits.Jobs.Now);
+        if (
+            options.RestartIfEnded
+            && await ReaderOf(address, id).ReadRecordsAsync(key, ct) is [var entry]
+            && WorkflowJson.Read(address, id, entry.Value) is { HasEnded: true } ended
+        )
+        {
+            commit.RequireRevision(key, entry.Number, KeyArea.System);
+            commit.Put(key, WorkflowJson.Write(ended.Restarted(commits.Jobs.Now)), KeyArea.System);
+        }
+        else
+        {
+            commit.RequireAbsent(key, KeyArea.System);
+            WorkflowRecords.PutStarting(commit, address, id, commits.Jobs.Now);
+        }
+
         var result = await CommitAsync(message, commit, ct);
         return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
-            ? id
+            ? result.IsCommitted
             : throw new KvWriteException(result);
     }
 
@@ -66,13 +99,16 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var address = AddressOf(function);
         await ready.EnsureOpen().OrCancelledAsync(ct);
         var signal = WorkflowInput.SignalOf(address.Function, id, HomeOf(address, id));
-        return await runs.WaitAsync(
-            signal,
-            () => FindAsync(function, id, ct),
-            static workflow => workflow.HasEnded,
-            MaxPollInterval,
-            ct
-        );
+        ValueTask<Workflow?> Find() => FindAsync(function, id, ct);
+        ValueTask<Workflow?> Wait(CancellationToken token) =>
+            runs.WaitAsync(
+                signal,
+                Find,
+                static workflow => workflow.HasEnded,
+                MaxPollInterval,
+                token
+            );
+        return await (LimitWait?.Invoke(Wait, Find, ct) ?? Wait(ct));
     }
 
     public async ValueTask<IReadOnlyList<WorkflowStep>?> ReadHistoryAsync(

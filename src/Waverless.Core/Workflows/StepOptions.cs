@@ -9,4 +9,22 @@ public sealed record StepOptions
     /// </summary>
     /// <value>At least 1. Default: null, for the retry settings of the function.</value>
     public int? Attempts { get; init; }
+
+    /// <summary>
+    /// Time after which an attempt fails, even if its code ignores the cancellation of its token.
+    /// </summary>
+    /// <value>Default: null, for the function's timeout. At most half of the function's timeout.</value>
+    public TimeSpan? Timeout
+    {
+        get;
+        init
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(
+                value ?? TimeSpan.MaxValue,
+                TimeSpan.Zero,
+                nameof(Timeout)
+            );
+            field = value;
+        }
+    }
 }

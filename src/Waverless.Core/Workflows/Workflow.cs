@@ -61,6 +61,18 @@ public sealed record Workflow
     /// Range of steps that the workflow's compensations undo. Null if no compensation has started.
     /// </summary>
     internal StepRange? Undone { get; init; }
+
+    /// <summary>Returns the status of a new run with the id of this ended workflow.</summary>
+    internal Workflow Restarted(DateTimeOffset now) =>
+        new()
+        {
+            Id = Id,
+            Function = Function,
+            CreatedAt = now > CreatedAt.AddMilliseconds(1) ? now : CreatedAt.AddMilliseconds(1),
+            ChangedAt = now,
+            LastStep = LastStep,
+            WaitsFor = [WorkflowRecords.Restarting],
+        };
 }
 
 /// <summary>A range of consecutive step numbers in a workflow.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
@@ -35,7 +34,7 @@ public sealed partial class WorkflowContext
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<InvocationResult> Call(string function, object? input) =>
-        Call(function, Encode(input), isJson: true);
+        Call(function, WebJson.Write(input), isJson: true);
 
     /// <summary>Calls a function with JSON as input and output.</summary>
     /// <typeparam name="TOut">Type of the response.</typeparam>
@@ -49,8 +48,8 @@ public sealed partial class WorkflowContext
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public async Task<TOut?> Call<TOut>(string function, object? input)
     {
-        var result = await ContinueInline(Call(function, Encode(input), isJson: true));
-        return Read(result, WebJson.TypeOf<TOut>());
+        var result = await ContinueInline(Call(function, WebJson.Write(input), isJson: true));
+        return WebJson.Read(result.Body.Span, result.ContentType, WebJson.TypeOf<TOut>());
     }
 
     /// <summary>Waits for an event with JSON data.</summary>
@@ -68,14 +67,20 @@ public sealed partial class WorkflowContext
     /// cref="ContinueAsNew{T}(T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.TypeOf<T>());
+    public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.InputOf<T>());
 
+    /// <inheritdoc cref="TryWaitForEvent{T}(string, JsonTypeInfo{T}, TimeSpan?, CancellationToken)"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    private static ReadOnlyMemory<byte> Encode(object? input) =>
-        JsonSerializer.SerializeToUtf8Bytes(
-            input,
-            input?.GetType() ?? typeof(object),
-            JsonSerializerOptions.Web
-        );
+    public Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
+        string name,
+        TimeSpan? timeout = null,
+        CancellationToken ct = default
+    ) => TryWaitForEvent(name, WebJson.TypeOf<T>(), timeout, ct);
+
+    /// <inheritdoc cref="StartDetached{T}(string, T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public string StartDetached<T>(string function, T input) =>
+        StartDetached(function, input, WebJson.InputOf<T>());
 }

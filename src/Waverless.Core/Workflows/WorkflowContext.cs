@@ -4,7 +4,11 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -56,7 +60,7 @@ public sealed partial class WorkflowContext
 
     /// <summary>Token that is cancelled when the workflow is cancelled.</summary>
     /// <remarks>
-    /// If the workflow has called functions, the token is cancelled only after they have ended. A
+    /// The token is cancelled only after the running steps and calls have ended. A
     /// workflow whose code no longer matches its history is cancelled without this wait.
     /// </remarks>
     public CancellationToken CancellationToken => Turn.Run.Cancellation;
@@ -66,7 +70,20 @@ public sealed partial class WorkflowContext
     /// With PostgreSQL, the database transaction that a step gets from these services is committed together
     /// with the result of the step.
     /// </remarks>
-    public IServiceProvider Services => Turn.Services;
+    public IServiceProvider Services => Turn.StepServices ?? new WorkflowServices(this);
+
+    /// <summary>
+    /// A logger that writes each line once, and not again when the workflow continues. Its category is the
+    /// address of the function.
+    /// </summary>
+    public ILogger Logger =>
+        field ??= new ReplayLogger(
+            this,
+            Services.GetService<ILoggerFactory>()?.CreateLogger(Function.ToString())
+                ?? NullLogger.Instance
+        );
+
+    internal bool IsReplaying => _turn is { IsReplaying: true };
 
     /// <summary>The current run of the workflow's code, which handles one message.</summary>
     [AllowNull]
@@ -103,7 +120,8 @@ public sealed partial class WorkflowContext
     /// <typeparam name="T">Type of the result.</typeparam>
     /// <param name="name">Name of the step, up to 200 characters.</param>
     /// <param name="run">
-    /// Code of the step. Its token is cancelled at the timeout of the function and when the node stops.
+    /// Code of the step. Its token is cancelled at its timeout, when the workflow is cancelled or no longer
+    /// waits for the step, and when the node stops.
     /// </param>
     /// <param name="type">JSON metadata of the result.</param>
     /// <param name="options">Settings for retries. Null to use the function's settings.</param>
@@ -181,64 +199,25 @@ public sealed partial class WorkflowContext
         var result = await ContinueInline(
             Call(function, JsonSerializer.SerializeToUtf8Bytes(input, inputType), isJson: true)
         );
-        return Read(result, outputType);
+        return WebJson.Read(result.Body.Span, result.ContentType, outputType);
     }
 
     /// <summary>
-    /// Pauses the workflow for a duration, which can range from milliseconds to years.
+    /// Starts another workflow without waiting for it. Unlike a child, that workflow continues if this
+    /// workflow is cancelled or terminated.
     /// </summary>
-    /// <param name="time">Time to wait.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The time is negative.</exception>
-    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public Task Sleep(TimeSpan time)
+    /// <typeparam name="T">Type of the input.</typeparam>
+    /// <param name="function">Address of the workflow's function, or the name of one in the same app.</param>
+    /// <param name="input">Input of the workflow.</param>
+    /// <param name="type">JSON metadata of the input.</param>
+    /// <returns>Id of the workflow.</returns>
+    /// <exception cref="InvocationRefusedException">The function is not deployed.</exception>
+    public string StartDetached<T>(string function, T input, JsonTypeInfo<T> type)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
-        return Turn.Run.Begin(HistoryKind.Sleep, "", item => WithDueTime(item, time)).Ended;
-    }
-
-    /// <summary>
-    /// Waits for an event that is sent with <see cref="IWorkflows.RaiseEventAsync"/>. An event that arrived
-    /// earlier is returned at once. Each event is returned once.
-    /// </summary>
-    /// <param name="name">Name of the event.</param>
-    /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
-    /// <returns>Data of the event. Null after the timeout.</returns>
-    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
-        (await ContinueInline(BeginWait(name, timeout, refuse: null)))?.Data;
-
-    /// <summary>
-    /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
-    /// </summary>
-    /// <typeparam name="T">Type of the data.</typeparam>
-    /// <param name="name">Name of the event.</param>
-    /// <param name="type">JSON metadata of the data.</param>
-    /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
-    /// <returns>Data of the event. The default value of the type after the timeout.</returns>
-    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
-    public async Task<T?> WaitForEvent<T>(
-        string name,
-        JsonTypeInfo<T> type,
-        TimeSpan? timeout = null
-    )
-    {
-        ArgumentNullException.ThrowIfNull(type);
-        var received = default(T);
-        await ContinueInline(BeginWait(name, timeout, Receive));
-        return received;
-
-        string? Receive(ReadOnlyMemory<byte> data)
-        {
-            try
-            {
-                received = WorkflowFunction.Read(data, type);
-                return null;
-            }
-            catch (Exception malformed) when (malformed is not OutOfMemoryException)
-            {
-                return WorkflowLimits.Truncate(malformed.Message);
-            }
-        }
+        ArgumentException.ThrowIfNullOrEmpty(function);
+        var id = NewGuid().ToString("N");
+        Turn.Start(function, id, JsonSerializer.SerializeToUtf8Bytes(input, type));
+        return id;
     }
 
     /// <summary>Adds writes and messages that are committed with the workflow's progress.</summary>
@@ -358,28 +337,6 @@ public sealed partial class WorkflowContext
         }
     }
 
-    private Task<HistoryItem?> BeginWait(
-        string name,
-        TimeSpan? timeout,
-        Func<ReadOnlyMemory<byte>, string?>? refuse
-    )
-    {
-        EnsureValidName(name, nameof(name));
-        ArgumentOutOfRangeException.ThrowIfLessThan(
-            timeout ?? default,
-            TimeSpan.Zero,
-            nameof(timeout)
-        );
-        return Turn
-            .Run.Begin(
-                HistoryKind.Wait,
-                name,
-                item => timeout is { } time ? WithDueTime(item, time) : item,
-                item => new OpenStep(item) { Validator = refuse }
-            )
-            .Ended;
-    }
-
     private Task<HistoryItem?> BeginStep(string name, StepCode code, StepOptions? options)
     {
         EnsureValidName(name, nameof(name));
@@ -387,32 +344,18 @@ public sealed partial class WorkflowContext
             .Run.Begin(
                 HistoryKind.Step,
                 name,
-                open: item => new OpenStep(item) { Code = code, AttemptsMax = options?.Attempts }
+                open: item => new OpenStep(item)
+                {
+                    Code = code,
+                    AttemptsMax = options?.Attempts,
+                    Timeout = options?.Timeout,
+                }
             )
             .Ended;
     }
 
-    /// <summary>
-    /// Reads the response of a function. Text that is not JSON is accepted for strings.
-    /// </summary>
-    private static T? Read<T>(in InvocationResult result, JsonTypeInfo<T> type) =>
-        result.Body.IsEmpty ? default
-        : typeof(T) == typeof(string)
-        && result.ContentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true
-            ? (T)(object)result.Text
-        : JsonSerializer.Deserialize(result.Body.Span, type);
-
     private byte[] Seed(string purpose) =>
         SHA256.HashData(Encoding.UTF8.GetBytes($"{Turn.Seed}/{purpose}"));
-
-    private static HistoryItem WithDueTime(HistoryItem item, TimeSpan time) =>
-        item with
-        {
-            DueMs = Math.Min(
-                item.TimeMs + (long)Math.Ceiling(time.TotalMilliseconds),
-                DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            ),
-        };
 
     private static void EnsureValidName(string name, string parameter)
     {

@@ -18,4 +18,11 @@ public sealed record WorkflowOptions
     /// <summary>Minimum time before the workflow starts.</summary>
     /// <value>Default: no delay. At most <see cref="MessageLimits.DelayMax"/>.</value>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>
+    /// Whether a workflow with the same id that has ended is replaced by a new run. A running workflow is
+    /// never replaced.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool RestartIfEnded { get; init; }
 }

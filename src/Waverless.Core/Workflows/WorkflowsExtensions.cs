@@ -49,7 +49,7 @@ public static class WorkflowsExtensions
         T input,
         WorkflowOptions? options = null,
         CancellationToken ct = default
-    ) => workflows.StartAsync(function, input, WebJson.TypeOf<T>(), options, ct);
+    ) => workflows.StartAsync(function, input, WebJson.InputOf<T>(), options, ct);
 
     /// <summary>Sends an event with JSON data to a workflow.</summary>
     /// <typeparam name="T">Type of the data.</typeparam>
@@ -94,5 +94,31 @@ public static class WorkflowsExtensions
         string name,
         T data,
         CancellationToken ct = default
-    ) => workflows.RaiseEventAsync(function, id, name, data, WebJson.TypeOf<T>(), ct);
+    ) => workflows.RaiseEventAsync(function, id, name, data, WebJson.InputOf<T>(), ct);
+
+    /// <summary>Starts a workflow. Returns false if a workflow with the same id exists.</summary>
+    /// <typeparam name="T">Type of the input.</typeparam>
+    /// <param name="workflows">The node's workflows.</param>
+    /// <param name="function">Function with the workflow's code, as <c>app/function</c>.</param>
+    /// <param name="input">Input of the workflow.</param>
+    /// <param name="options">Id and delay.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static ValueTask<bool> TryStartAsync<T>(
+        this IWorkflows workflows,
+        string function,
+        T input,
+        WorkflowOptions options,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(workflows);
+        return workflows.TryStartAsync(
+            function,
+            JsonSerializer.SerializeToUtf8Bytes(input, WebJson.InputOf<T>()).AsMemory(),
+            options,
+            ct
+        );
+    }
 }

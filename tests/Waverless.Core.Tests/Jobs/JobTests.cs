@@ -281,7 +281,7 @@ public sealed class JobTests
     }
 
     [Fact]
-    public void A_rare_state_is_found_on_a_later_page()
+    public void A_rare_state_is_found_on_the_first_page()
     {
         AddApp();
 
@@ -299,10 +299,8 @@ public sealed class JobTests
 
             var query = new JobQuery { State = JobState.Cancelled };
             var page = await jobs.ListAsync(query);
-            var next = await jobs.ListAsync(query with { After = page.Next });
 
-            Assert.Empty(page.Jobs);
-            Assert.Equal(first, Assert.Single(next.Jobs).Id);
+            Assert.Equal(first, Assert.Single(page.Jobs).Id);
             await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
                 await jobs.ListAsync(new JobQuery { Limit = JobQuery.PageMax + 1 })
             );

@@ -178,12 +178,12 @@ public sealed class WorkflowLimitTests
 
         Assert.Equal((1_101, 4), (found.Select(workflow => workflow.Id).Distinct().Count(), pages));
 
-        // One request reads at most 1,000 workflows, so the failed one is on the second page.
-        var failed = new WorkflowQuery { State = WorkflowState.Failed };
-        var first = await flow.Workflows.ListAsync(failed, Ct);
-        var second = await flow.Workflows.ListAsync(failed with { After = first.Next }, Ct);
-        Assert.Empty(first.Workflows);
-        Assert.Equal("0", Assert.Single(second.Workflows).Id);
+        // The failed workflow comes after more than 1,000 others.
+        var failed = await flow.Workflows.ListAsync(
+            new WorkflowQuery { State = WorkflowState.Failed },
+            Ct
+        );
+        Assert.Equal("0", Assert.Single(failed.Workflows).Id);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
             await flow.Workflows.ListAsync(new WorkflowQuery { Limit = 1_001 }, Ct)
         );

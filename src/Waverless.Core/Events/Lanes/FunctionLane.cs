@@ -10,7 +10,7 @@ namespace Waverless.Events;
 /// and other events run in parallel. Up to <see cref="DrainsMax"/> processing loops (drains) run on
 /// the <see cref="LaneDispatcher"/>. Each loop runs until no event is left.
 /// </summary>
-internal sealed class FunctionLane : IDisposable
+internal sealed partial class FunctionLane : IDisposable
 {
     /// <summary>Maximum number of processing loops (drains) per lane.</summary>
     private const int DrainsMax = 32;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -5,10 +6,56 @@ namespace Waverless.Events;
 /// <content>Ensures that events with the same ordering key run in order.</content>
 internal sealed partial class LaneQueue
 {
+    // Number of events in _ready for each ordering key. Later events must not overtake them.
+    private readonly Dictionary<KvKey, int> _readyOfKey = [];
+
+    // Callbacks of running events that want to know when another event waits for their key.
+    private readonly Dictionary<KvKey, Action> _watchers = [];
+
+    /// <summary>
+    /// Returns the events in memory that wait for a held key, in order. Calls <paramref name="arrived"/>
+    /// once when a further event begins to wait.
+    /// </summary>
+    public List<PendingEvent> Watch(in KvKey key, Action arrived)
+    {
+        _watchers[key] = arrived;
+        return _held.GetValueOrDefault(key) is { Count: > 0 } waiting
+            ?
+            [
+                .. waiting
+                    .UnorderedItems.OrderBy(item => item.Priority)
+                    .Select(item => item.Element),
+            ]
+            : [];
+    }
+
+    public void Unwatch(in KvKey key) => _watchers.Remove(key);
+
+    private bool MustWait(PendingEvent pending) =>
+        pending.IsOrdered
+        && _held.ContainsKey(pending.OrderingKey)
+        && !_readyOfKey.ContainsKey(pending.OrderingKey);
+
+    /// <summary>Removes the first ready event.</summary>
+    private PendingEvent TakeReady()
+    {
+        var pending = _ready.Dequeue();
+        if (
+            pending.IsOrdered
+            && _readyOfKey.Remove(pending.OrderingKey, out var count)
+            && count > 1
+        )
+        {
+            _readyOfKey.Add(pending.OrderingKey, count - 1);
+        }
+
+        return pending;
+    }
+
     private void Enqueue(PendingEvent pending)
     {
         var position = pending.Position;
-        if (pending.IsOrdered && _held.ContainsKey(pending.OrderingKey))
+        if (MustWait(pending))
         {
             if (MustSpill(pending.OrderingKey))
             {
@@ -59,6 +106,10 @@ internal sealed partial class LaneQueue
         waiting.Enqueue(pending, (pending.Position.Revision, pending.Position.Ordinal));
         _blocked++;
         _blockedBytes += pending.Bytes;
+        if (_watchers.Count > 0 && _watchers.Remove(pending.OrderingKey, out var arrived))
+        {
+            arrived();
+        }
     }
 
     private void MakeReady(PendingEvent pending)
@@ -66,6 +117,10 @@ internal sealed partial class LaneQueue
         var position = pending.Position;
         _ready.Enqueue(pending, (position.Priority, position.Revision, position.Ordinal));
         _readyBytes += pending.Bytes;
+        if (pending.IsOrdered)
+        {
+            CollectionsMarshal.GetValueRefOrAddDefault(_readyOfKey, pending.OrderingKey, out _)++;
+        }
     }
 
     private void MakeNext(PendingEvent pending)

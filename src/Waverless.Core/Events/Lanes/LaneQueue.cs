@@ -240,8 +240,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             }
         }
 
-        while (!onlyHeld && _ready.TryDequeue(out pending, out _))
+        while (!onlyHeld && _ready.Count > 0)
         {
+            pending = TakeReady();
             _readyBytes -= pending.Bytes;
             if (!pending.IsOrdered || _held.TryAdd(pending.OrderingKey, null))
             {
@@ -296,7 +297,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
                 continue;
             }
 
-            _ready.Dequeue();
+            TakeReady();
             if (!next!.IsOrdered || _held.TryAdd(next.OrderingKey, null))
             {
                 // No event held the ordering key, so no other events are waiting for it.

@@ -65,6 +65,12 @@ internal sealed class PendingEvent
     /// </remarks>
     public bool MayHaveDuplicate { get; set; }
 
+    /// <summary>Whether the run of an earlier event has processed and completed this event.</summary>
+    public bool IsConsumed { get; set; }
+
+    /// <summary>Results of an attempt that its retry needs, because their commit may have failed.</summary>
+    public object? Progress { get; set; }
+
     /// <summary>Identifies the job that the event runs. Null if the event is not a job.</summary>
     public JobTag? Job { get; }
 

@@ -343,6 +343,7 @@ internal sealed partial class EventSettlement(
         var later = new PendingEvent(lane.Inbox.Id, position, EventState.Due, record)
         {
             HoldsKey = pending.HoldsKey,
+            Progress = pending.Progress,
         };
         lane.Postpone(pending, later, dueMs);
     }

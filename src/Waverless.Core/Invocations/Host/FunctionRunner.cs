@@ -298,7 +298,18 @@ internal sealed class FunctionRunner
         FaultyRun.RunAsync(
             fault,
             call.Invocation,
-            () => function.App.Loaded.InvokeAsync(call.Invocation, host, call.Cancellation)
+            async () =>
+            {
+                var result = await function.App.Loaded.InvokeAsync(
+                    call.Invocation,
+                    host,
+                    call.Cancellation
+                );
+
+                // A crash loses what the function has kept in memory for its retry.
+                call.Pending?.Progress = null;
+                return result;
+            }
         );
 
     private static InvocationResult RuntimeFailed(DeployedFunction function, Exception failure) =>

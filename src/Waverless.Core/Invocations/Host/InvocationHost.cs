@@ -338,7 +338,11 @@ internal sealed partial class InvocationHost(FunctionRunner runner)
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            if (operation.Area == KeyArea.System)
+            // A workflow deletes the timeouts of its own waits.
+            if (
+                operation.Area == KeyArea.System
+                || (operation.Tag == CommitTag.Complete && function.Manifest.IsWorkflow)
+            )
             {
                 continue;
             }

@@ -22,6 +22,9 @@ internal sealed partial class InvocationHost : IWorkflowHost
     ulong IWorkflowHost.EventRevision =>
         _call.Pending?.Position.Revision ?? _call.Claim?.Position.Revision ?? 0;
 
+    (FunctionLane Lane, PendingEvent Event)? IWorkflowHost.Source =>
+        _call is { Lane: { } lane, Pending: { } pending } ? (lane, pending) : null;
+
     InvocationRefusedException IWorkflowHost.ToException(StorageException failure) =>
         ToException(failure);
 

@@ -93,7 +93,7 @@ public static class KvStoreMessageExtensions
         T value,
         MessageOptions? options = null,
         CancellationToken ct = default
-    ) => store.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>(), options, ct);
+    ) => store.EnqueueJsonAsync(function, value, WebJson.InputOf<T>(), options, ct);
 
     /// <summary>Adds a message with a JSON value to a batch.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
@@ -130,5 +130,5 @@ public static class KvStoreMessageExtensions
         string function,
         T value,
         MessageOptions? options = null
-    ) => batch.EnqueueJson(function, value, WebJson.TypeOf<T>(), options);
+    ) => batch.EnqueueJson(function, value, WebJson.InputOf<T>(), options);
 }

@@ -38,6 +38,9 @@ internal sealed record Message(
     /// </summary>
     public bool IsFromWorkflow { get; init; }
 
+    /// <summary>Whether the message begins a new cascade, as a delayed message does.</summary>
+    public bool LeavesCascade { get; init; }
+
     /// <summary>
     /// Whether the message is a child workflow's reply to its parent. Starting a child increases the
     /// cascade depth, and the reply decreases the depth again. A parent can therefore run many

@@ -59,7 +59,8 @@ internal readonly ref struct MessageAppender(
         var function = Encoding.UTF8.GetBytes(target.Function);
         var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
         var isDelayed = delayMs > 0;
-        var depth = isDelayed ? 0 : Math.Max(0, origin.Cascade.Depth + (message.IsReply ? -1 : 1));
+        var isRoot = isDelayed || message.LeavesCascade;
+        var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + (message.IsReply ? -1 : 1));
         var isTooDeep = depth > CascadeLimits.DepthMax;
         var state =
             isTooDeep ? EventState.Dead
@@ -71,7 +72,7 @@ internal readonly ref struct MessageAppender(
             Key = message.Job?.Encode(message.Request.Span) ?? message.Request,
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
-            Cascade = isDelayed ? default : origin.Cascade with { Depth = depth },
+            Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
             Trace = origin.Trace,
             CreatedMs = nowMs,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,

@@ -94,5 +94,5 @@ public static class FunctionContextJobExtensions
         string function,
         T value,
         JobOptions? options = null
-    ) => context.EnqueueJsonJobAsync(function, value, WebJson.TypeOf<T>(), options);
+    ) => context.EnqueueJsonJobAsync(function, value, WebJson.InputOf<T>(), options);
 }

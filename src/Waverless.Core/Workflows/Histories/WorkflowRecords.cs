@@ -19,6 +19,11 @@ internal sealed class WorkflowRecords(string function, string id)
     public const string Prefix = "workflow/";
 
     /// <summary>
+    /// What a workflow waits for while its records still contain the history of an earlier run.
+    /// </summary>
+    public const string Restarting = "restart";
+
+    /// <summary>
     /// New items are appended to the last record while that record is smaller than this number of
     /// bytes.
     /// </summary>

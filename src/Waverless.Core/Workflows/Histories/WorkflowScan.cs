@@ -86,7 +86,10 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
                     _found.Add(workflow);
                 }
 
-                if (_found.Count >= query.Limit || _scanned >= WorkflowLimits.ScannedMax)
+                if (
+                    _found.Count >= query.Limit
+                    || (_found.Count > 0 && _scanned >= WorkflowLimits.ScannedMax)
+                )
                 {
                     return key;
                 }

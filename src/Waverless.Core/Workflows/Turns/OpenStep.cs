@@ -27,6 +27,15 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Maximum number of attempts. Null to use the retry settings of the function.</summary>
     public int? AttemptsMax { get; init; }
 
+    /// <summary>Maximum duration of an attempt. Null for the timeout of the function.</summary>
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Ends the step when its branch has lost a race, or when its token is cancelled.</summary>
+    public CancellationTokenRegistration Registration { get; set; }
+
+    /// <summary>Whether the workflow's code has stopped waiting for the step.</summary>
+    public bool IsDropped { get; set; }
+
     /// <summary>
     /// Validates the data of an event. Returns an error message, or null if the data is valid. If
     /// this property is null, any data is accepted.
@@ -72,6 +81,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// Ends the step, so that the code that awaits it gets an <see cref="OperationCanceledException"/>.
     /// </summary>
     public void Cancel() => _ended.TrySetException(new OperationCanceledException(CancelledText));
+
+    /// <summary>Ends the step because the workflow's code has cancelled its token.</summary>
+    public void Cancel(CancellationToken token) => _ended.TrySetCanceled(token);
 
     public override string ToString()
     {

@@ -8,6 +8,9 @@ namespace Waverless.Workflows;
 /// <summary>Creates the messages that start and control workflows.</summary>
 internal static class WorkflowMessage
 {
+    /// <summary>A start that replaces a workflow that has ended.</summary>
+    public static WorkflowInput Restart { get; } = new(WorkflowInputKind.Start, Name: "again");
+
     /// <summary>Creates the message that starts a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
     public static Message Start(

@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 
 namespace Waverless.Workflows;
 
 /// <content>
-/// Handles the cancellation of a workflow. No new steps start, but function calls in progress
-/// cannot be stopped. Cancellation waits for their results, so that the workflow can compensate for
-/// them.
+/// Handles the cancellation of a workflow. No new steps start. Cancellation waits for the results of
+/// running steps and calls, so that the workflow can compensate for them.
 /// </content>
 [SuppressMessage(
     "Design",
@@ -30,8 +30,12 @@ internal sealed partial class WorkflowRun
     /// </summary>
     public bool CanBeCancelled => !_isCancelRequested && _compensationCause is null && !HasEnded;
 
+    /// <summary>Whether a cancellation waits for running steps and calls.</summary>
+    public bool IsCancelling => _stopped is not null;
+
     /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
-    private void RequestCancellation(bool abandonsCalls)
+    /// <param name="running">Numbers of the steps whose code was running, separated by commas.</param>
+    private void RequestCancellation(bool abandonsCalls, string? running = null)
     {
         if (CanBeCancelled)
         {
@@ -45,16 +49,21 @@ internal sealed partial class WorkflowRun
         }
 
         _isAbandoned |= abandonsCalls;
+        var awaited = running
+            ?.Split(',')
+            .Select(number => long.Parse(number, CultureInfo.InvariantCulture))
+            .ToHashSet();
         foreach (var step in _open.Values.ToList())
         {
-            if (abandonsCalls || step.Item.Kind != HistoryKind.Call)
+            if (
+                abandonsCalls
+                || !(step.Item.Kind == HistoryKind.Call || awaited?.Contains(step.Number) == true)
+            )
             {
-                _open.Remove(step.Number);
+                Close(step);
                 _stopped.Add(step);
             }
         }
-
-        _ready.Clear();
     }
 
     /// <summary>Returns whether cancellation prevents a step of this kind from starting.</summary>

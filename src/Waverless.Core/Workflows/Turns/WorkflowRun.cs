@@ -201,6 +201,17 @@ internal sealed partial class WorkflowRun(
             RequestCancellation(abandonsCalls: true);
         }
 
+        var token = _branch.Value;
+        if (
+            token.IsCancellationRequested
+            && kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
+        )
+        {
+            var skipped = new OpenStep(new HistoryItem(kind, 0, 0));
+            skipped.Cancel(token);
+            return skipped;
+        }
+
         if (_stopped is not null && IsStopped(kind))
         {
             _stopped.Add(new OpenStep(new HistoryItem(kind, 0, 0)));
@@ -239,6 +250,7 @@ internal sealed partial class WorkflowRun(
         {
             step.InputsAtStart = _position - Steps;
             _open.Add(step.Number, step);
+            DropOnCancellation(step, token);
             if (kind == HistoryKind.Step)
             {
                 _ready.Add(step.Number, step);
@@ -300,7 +312,7 @@ internal sealed partial class WorkflowRun(
 
                 break;
             case HistoryKind.Cancelled:
-                RequestCancellation(abandonsCalls: false);
+                RequestCancellation(abandonsCalls: false, running: item.Type);
                 break;
             case HistoryKind.Abandoned:
                 RequestCancellation(abandonsCalls: true);
@@ -332,7 +344,7 @@ internal sealed partial class WorkflowRun(
             case HistoryKind.Failed when _stopped is not null:
                 // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
                 // usually failed because its child workflow was cancelled too.
-                _open.Remove(step.Number);
+                Close(step);
                 _stopped.Add(step);
                 break;
             default:
@@ -343,8 +355,7 @@ internal sealed partial class WorkflowRun(
 
     private void End(OpenStep step, HistoryItem? result)
     {
-        _open.Remove(step.Number);
-        _ready.Remove(step.Number);
+        Close(step);
         Continue(() => step.End(result));
     }
 
@@ -352,11 +363,12 @@ internal sealed partial class WorkflowRun(
     /// Resumes the code that awaits a step. Clears the synchronization context first. Otherwise, code
     /// that uses <c>ConfigureAwait(false)</c> would resume on the thread pool.
     /// </summary>
-    private void Continue(Action end)
+    private static void Continue(Action end)
     {
+        var current = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         end();
-        SynchronizationContext.SetSynchronizationContext(_scheduler);
+        SynchronizationContext.SetSynchronizationContext(current);
     }
 
     private async Task RunAsync(ReadOnlyMemory<byte> input)
@@ -365,7 +377,9 @@ internal sealed partial class WorkflowRun(
         string? error = null;
         try
         {
-            result = await code(input);
+            var returned = await code(input);
+            await FinishNewStepsAsync();
+            result = returned;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -409,7 +423,12 @@ internal sealed partial class WorkflowRun(
     private static string Describe(Exception failure) =>
         failure is StepFailedException or InvocationRefusedException or OperationCanceledException
             ? failure.Message
-            : $"{failure.GetType().Name}: {failure.Message}";
+            : TextOf(failure);
+
+    /// <summary>Returns the type and the message of an exception and of its inner exceptions.</summary>
+    public static string TextOf(Exception failure) =>
+        $"{failure.GetType().Name}: {failure.Message}"
+        + (failure.InnerException is { } inner ? $" ---> {TextOf(inner)}" : "");
 
     /// <summary>Returns the step that should receive the named event.</summary>
     /// <remarks>

@@ -87,12 +87,26 @@ internal sealed partial class WorkflowTurn
                 _effects.Remove(item.Step);
             }
 
-            if (item.DueMs != 0 && !_run.HasEnded && _run.IsOpen(item.Step))
+            if (item.DueMs != 0 && !_run.HasEnded && _termination is null && _run.IsOpen(item.Step))
             {
                 SchedulePauseEnd(item);
             }
+            else if (item.DueMs != 0)
+            {
+                _unscheduled.Add(item.Step);
+            }
 
-            _records.Append(_cause, item);
+            if (_taken.Remove(_saved, out var message))
+            {
+                _batch.Commit.Complete(
+                    _host.Source!.Value.Lane.Utf8Function,
+                    message.State,
+                    message.Position
+                );
+                _completed.Add(message);
+            }
+
+            _records.Append(message?.Id.ToString() ?? _cause, item);
         }
 
         _mustSave = _saved < _history.Count;
@@ -111,8 +125,12 @@ internal sealed partial class WorkflowTurn
         }
 
         // The final commit of a workflow rewrites all its records. If the history is large, commit
-        // the pending changes first to keep the final commit smaller.
-        if (_run.HasEnded && _records.Bytes > WorkflowLimits.BytesPerCommit)
+        // the pending changes first to keep the final commit smaller. Only a checkpoint tells
+        // whether the messages that this turn has taken are completed.
+        if (
+            _completed.Count > 0
+            || (_run.HasEnded && _records.Bytes > WorkflowLimits.BytesPerCommit)
+        )
         {
             await CheckpointAsync();
         }
@@ -164,6 +182,9 @@ internal sealed partial class WorkflowTurn
         _records.WriteTo(_batch.Commit);
         await CommitBatchAsync(transaction);
         _effectBytes = 0;
+        _completed.ForEach(message => message.IsConsumed = true);
+        _completed.Clear();
+        _progress.RemoveAll(added => added.Position < _saved);
         Failpoints.Hit(Failpoint.StepRecorded);
     }
 

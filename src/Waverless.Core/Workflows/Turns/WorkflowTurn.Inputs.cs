@@ -52,20 +52,19 @@ internal sealed partial class WorkflowTurn
             case WorkflowInputKind.Rewind when HasStarted:
                 inputs = Rewind(inputs);
                 return true;
-            case WorkflowInputKind.Terminate:
-                End(WorkflowState.Terminated, Encoding.UTF8.GetString(Payload.Span), null);
-                return false;
             case WorkflowInputKind.Cancel when !HasStarted:
                 End(WorkflowState.Cancelled, OpenStep.CancelledText, null);
                 return false;
-            case WorkflowInputKind.Timer when TimeLeft() is { } left:
+            case WorkflowInputKind.Timer when IsOfEarlierWorkflow(input, _call.Event!):
+                return false;
+            case WorkflowInputKind.Timer when TimeLeft(input) is { } left:
                 // The pause is longer than the maximum delay of a message, so another message is sent for the
                 // remaining time.
                 SendSelf(input, left);
                 return false;
         }
 
-        var received = ToHistoryItem();
+        var received = ToHistoryItem(input, Payload);
         if (_status.HasEnded || !HasStarted)
         {
             // The workflow is not running, so store the input for later. A workflow that has not
@@ -116,19 +115,19 @@ internal sealed partial class WorkflowTurn
     /// Only a pause longer than the maximum message delay can have time left. Shorter pauses always
     /// end when the message arrives, even if the clock was set back.
     /// </remarks>
-    private TimeSpan? TimeLeft() =>
-        _history.FindLast(item => item.IsStep && item.Step == input.Step) is { } step
+    private TimeSpan? TimeLeft(WorkflowInput timer) =>
+        _history.FindLast(item => item.IsStep && item.Step == timer.Step) is { } step
         && step.DueMs - step.TimeMs > MessageLimits.DelayMax.TotalMilliseconds
         && step.DueMs > NowMs + ClockSkewMsMax
             ? TimeSpan.FromMilliseconds(step.DueMs - NowMs)
             : null;
 
     /// <summary>
-    /// Converts the message to a history item. Null if the message only resumes the workflow's code.
+    /// Converts a message to a history item. Null if the message only resumes the workflow's code.
     /// </summary>
-    private HistoryItem? ToHistoryItem()
+    private HistoryItem? ToHistoryItem(WorkflowInput message, ReadOnlyMemory<byte> payload)
     {
-        HistoryKind? kind = input.Kind switch
+        HistoryKind? kind = message.Kind switch
         {
             WorkflowInputKind.Result => HistoryKind.Completed,
             WorkflowInputKind.Failure => HistoryKind.Failed,
@@ -141,7 +140,7 @@ internal sealed partial class WorkflowTurn
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
-                $"The event '{input.Name}' was not passed to the workflow '{_id}', because its history is "
+                $"The event '{message.Name}' was not passed to the workflow '{_id}', because its history is "
                     + $"{_records.Bytes} bytes long (limit: {WorkflowLimits.StoredBytesMax}). The "
                     + "workflow must receive its events and call ContinueAsNew."
             );
@@ -149,11 +148,11 @@ internal sealed partial class WorkflowTurn
 
         return kind is { } known
             ? LimitOutcome(
-                new HistoryItem(known, input.Step, NowMs)
+                new HistoryItem(known, message.Step, NowMs)
                 {
-                    Name = input.Name,
-                    Type = known == HistoryKind.Completed ? input.Type : null,
-                    Data = Payload,
+                    Name = known == HistoryKind.Raised ? message.Name : "",
+                    Type = known == HistoryKind.Completed ? message.Type : null,
+                    Data = payload,
                 },
                 _records.Bytes
             )

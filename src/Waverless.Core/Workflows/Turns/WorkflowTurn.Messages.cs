@@ -18,9 +18,7 @@ internal sealed partial class WorkflowTurn
     /// <param name="isJson">Whether the input is JSON.</param>
     public OpenStep Call(string function, byte[] payload, bool isJson)
     {
-        var target = FunctionAddress.TryParse(function, out var parsed)
-            ? parsed
-            : new FunctionAddress(Address.App, function);
+        var target = TargetOf(function);
         return _run.Begin(
             HistoryKind.Call,
             target.ToString(),
@@ -67,34 +65,37 @@ internal sealed partial class WorkflowTurn
         }
     }
 
+    /// <summary>Starts a workflow that is not a child of this workflow.</summary>
+    public void Start(string function, string id, byte[] payload)
+    {
+        var target = TargetOf(function);
+        var batch = new KvBatch();
+        batch.Add(
+            WorkflowMessage.Start(target.ToString(), id, payload) with
+            {
+                IsFromWorkflow = true,
+            }
+        );
+        Write(batch);
+    }
+
+    private FunctionAddress TargetOf(string function) =>
+        FunctionAddress.TryParse(function, out var parsed)
+            ? parsed
+            : new FunctionAddress(Address.App, function);
+
     /// <summary>
-    /// Sends a cancellation message to each child workflow. A child may receive the message twice if the node
-    /// stops during this method.
+    /// Cancels or terminates each child workflow. A child may receive the message twice if the node stops
+    /// during this method.
     /// </summary>
-    private async ValueTask CancelChildrenAsync()
+    private async ValueTask SignalChildrenAsync(WorkflowInputKind kind, ReadOnlyMemory<byte> reason)
     {
         var ended = _history.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
-        foreach (var call in _history)
+        foreach (
+            var call in _history.Where(call => call.Child is not null && !ended.Contains(call.Step))
+        )
         {
-            if (call.Child is not { } child || ended.Contains(call.Step))
-            {
-                continue;
-            }
-
-            // If the message that starts the child workflow has not been sent yet, add the
-            // cancellation to the same batch, so that the cancellation arrives after the start.
-            var batch = _effects.GetValueOrDefault(call.Step, _batch);
-            batch.Add(
-                new Message(
-                    FunctionAddress.Parse(call.Name),
-                    default,
-                    new MessageOptions { OrderingKey = child }
-                )
-                {
-                    Request = new WorkflowInput(WorkflowInputKind.Cancel).Encode(),
-                    IsFromWorkflow = true,
-                }
-            );
+            SignalChild(call, kind, reason);
             if (_batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
             {
                 // The batch has reached the message limit for one commit, so commit it now. Do not
@@ -104,19 +105,26 @@ internal sealed partial class WorkflowTurn
         }
     }
 
-    /// <summary>
-    /// Sends the workflow a delayed message that arrives when a pause, a timeout or a retry delay has
-    /// elapsed.
-    /// </summary>
-    private void SchedulePauseEnd(HistoryItem item)
-    {
-        // item.TimeMs is in the future if the clock was set back after the item was recorded.
-        var leftMs = item.DueMs - Math.Max(NowMs, item.TimeMs);
-        SendSelf(
-            new WorkflowInput(WorkflowInputKind.Timer, item.Step),
-            TimeSpan.FromMilliseconds(Math.Max(1, leftMs))
-        );
-    }
+    // If the message that starts the child has not been sent yet, the signal joins the same batch, so
+    // that it arrives after the start.
+    private void SignalChild(
+        HistoryItem call,
+        WorkflowInputKind kind,
+        ReadOnlyMemory<byte> reason
+    ) =>
+        _effects
+            .GetValueOrDefault(call.Step, _batch)
+            .Add(
+                new Message(
+                    FunctionAddress.Parse(call.Name),
+                    reason,
+                    new MessageOptions { OrderingKey = call.Child }
+                )
+                {
+                    Request = new WorkflowInput(kind).Encode(),
+                    IsFromWorkflow = true,
+                }
+            );
 
     private void Wake() => SendSelf(new WorkflowInput(WorkflowInputKind.Wake), OneMillisecond);
 
@@ -134,6 +142,7 @@ internal sealed partial class WorkflowTurn
             {
                 Home = _call.Home,
                 Request = message.Encode(),
+                LeavesCascade = true,
                 IsFromWorkflow = true,
             }
         );

@@ -9,9 +9,13 @@ namespace Waverless.Workflows;
 internal sealed partial class WorkflowTurn
 {
     private readonly Queue<StepEnd> _ended = new();
+
+    // The attempts that are running, by the number of their step.
+    private readonly SortedDictionary<long, Attempt> _running = [];
     private TaskCompletionSource? _signal;
-    private CancellationTokenSource? _abandoned;
-    private int _running;
+
+    // Whether a step that was started without waiting holds a database connection.
+    private bool _holdsConnection;
 
     /// <summary>
     /// Whether further steps must begin in another invocation, because this invocation has used half of its
@@ -21,31 +25,37 @@ internal sealed partial class WorkflowTurn
         StoppingToken.IsCancellationRequested
         || _host.Time.GetElapsedTime(_call.StartTimestamp) > _call.Function.Limits.Timeout / 2;
 
-    private bool IsEnding => _run.HasEnded || _run.BlockedReason is not null;
+    private bool IsEnding =>
+        _run.HasEnded || _run.BlockedReason is not null || _termination is not null;
+
+    /// <summary>Whether the workflow has a new timer, which must run while the steps do.</summary>
+    private bool HasUnsavedPause => _history.FindIndex(_saved, item => item.DueMs != 0) >= 0;
 
     /// <summary>
     /// Runs steps until none is left. Returns false if the workflow must continue in another invocation.
     /// </summary>
     private async ValueTask<bool> RunStepsAsync()
     {
+        if (IsEnding || !_run.HasReadySteps)
+        {
+            return true;
+        }
+
         var isInterrupted = false;
         try
         {
             while (true)
             {
-                if (IsEnding)
-                {
-                    _abandoned?.Cancel();
-                }
-
+                await TakeMessagesAsync();
+                StopSteps();
                 var isReady = !IsEnding && _run.HasReadySteps;
-                var mayStart = isReady && !ShouldYield;
-                if (!mayStart && _running == 0)
+                var mayStart = isReady && !ShouldYield && !_holdsConnection;
+                if (!mayStart && _running.Count == 0)
                 {
                     return !isReady && !isInterrupted;
                 }
 
-                while (_mustSave && !IsEnding)
+                while (!IsEnding && (_mustSave || HasUnsavedPause))
                 {
                     Save();
                     await CheckpointAsync();
@@ -56,7 +66,8 @@ internal sealed partial class WorkflowTurn
                     StartSteps();
                 }
 
-                for (var end = await NextEndAsync(); end is not null; end = TakeEnd())
+                await WaitAsync(orForMessage: true);
+                while (TakeEnd() is { } end)
                 {
                     Failpoints.Hit(Failpoint.StepRan);
                     isInterrupted |= !await RecordAsync(end);
@@ -65,44 +76,107 @@ internal sealed partial class WorkflowTurn
         }
         finally
         {
-            // Wait until all running steps have ended. After a failed commit, the steps run again,
-            // and they must not overlap with the steps of this attempt.
-            while (_running > 0)
+            if (_host.Source is var (lane, running))
             {
-                _abandoned?.Cancel();
-                if (await NextEndAsync() is { Sql: { } scope })
-                {
-                    await scope.ReleaseAsync();
-                }
+                lane.Unwatch(running);
             }
 
-            _abandoned?.Dispose();
+            await KeepResultsAsync();
+        }
+    }
+
+    /// <summary>
+    /// Waits for the steps that are running after a commit has failed. The next attempt uses their results,
+    /// and does not overlap with them.
+    /// </summary>
+    private async ValueTask KeepResultsAsync()
+    {
+        while (_running.Count > 0)
+        {
+            await WaitAsync(orForMessage: false);
+            var end = TakeEnd();
+            if (end?.Sql is { } scope)
+            {
+                await scope.ReleaseAsync();
+            }
+            else if (end?.Outcome.Kind == HistoryKind.Completed)
+            {
+                Remember(new Input(null, end.Outcome, null));
+            }
+        }
+    }
+
+    /// <summary>Cancels the running steps if the workflow is being cancelled, or cannot continue.</summary>
+    private void StopSteps()
+    {
+        if (!IsEnding && !_run.IsCancelling)
+        {
+            return;
+        }
+
+        foreach (var (step, attempt) in _running.ToArray())
+        {
+            if (_run.HasEnded || _termination is not null)
+            {
+                Abandon(step);
+            }
+            else
+            {
+                attempt.Cancel();
+            }
+        }
+    }
+
+    /// <summary>Cancels a step whose outcome is no longer needed, and stops waiting for it.</summary>
+    private void Abandon(long step)
+    {
+        if (_running.Remove(step, out var attempt))
+        {
+            _holdsConnection = false;
+            attempt.Cancel();
+            attempt.Dispose();
+            _ = ReleaseLaterAsync(attempt.Ended!);
+        }
+    }
+
+    // Rolls back the transaction of an abandoned step.
+    private static async Task ReleaseLaterAsync(Task<StepEnd> ended)
+    {
+        if (await ended is { Sql: { } scope })
+        {
+            await scope.ReleaseAsync();
         }
     }
 
     private void StartSteps()
     {
-        _abandoned ??= CancellationTokenSource.CreateLinkedTokenSource(context.InterruptToken);
         while (_run.TakeReadyStep() is { } step)
         {
-            _running++;
+            var attempt = new Attempt(context.InterruptToken);
+            _running.Add(step.Number, attempt);
+            if (_run.IsCancelling)
+            {
+                attempt.Cancel();
+            }
+
             var scope = new StepScope(context, isOfStep: true);
             var usesSql = definition.UsesSql(step.Item.Name);
-            _ = ExecuteAsync(step, scope, usesSql, _abandoned.Token);
+            attempt.Ended = ExecuteAsync(step, scope, usesSql, attempt);
             if (!usesSql && scope.Transaction is not null)
             {
                 // The step that was just started holds a database connection. Start no more steps for
                 // now, because they could block this thread while they wait for that connection.
+                _holdsConnection = true;
                 return;
             }
         }
     }
 
-    private async Task ExecuteAsync(
+    private async Task<StepEnd> ExecuteAsync(
         OpenStep step,
         StepScope scope,
         bool usesSql,
-        CancellationToken ct
+        Attempt attempt
     )
     {
         HistoryItem outcome;
@@ -112,10 +186,10 @@ internal sealed partial class WorkflowTurn
             scope.Enter();
             if (usesSql)
             {
-                await scope.ConnectAsync(ct);
+                await scope.ConnectAsync(attempt.Token);
             }
 
-            outcome = OutcomeOf(step, await TurnScheduler.RunOutside(() => step.Code!(ct)));
+            outcome = OutcomeOf(step, await RunCodeAsync(step, attempt));
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
@@ -136,7 +210,44 @@ internal sealed partial class WorkflowTurn
             await scope.ReleaseAsync();
         }
 
-        OnStepEnded(new StepEnd(outcome, hasChangedRows ? scope : null));
+        var end = new StepEnd(outcome, hasChangedRows ? scope : null);
+        lock (_ended)
+        {
+            _ended.Enqueue(end);
+        }
+
+        Signal();
+        return end;
+    }
+
+    private async Task<byte[]> RunCodeAsync(OpenStep step, Attempt attempt)
+    {
+        var available = _call.Function.Limits.Timeout / 2;
+        if (step.Timeout > available)
+        {
+            throw new StepFailedException(
+                $"The step '{step.Item.Name}' has the timeout {step.Timeout}, but the workflow allows "
+                    + $"{available}. Pass f => f.Timeout(...) with twice the step's timeout to AddWorkflow."
+            );
+        }
+
+        var running = TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
+        if (step.Timeout is { } timeout)
+        {
+            using var ended = new CancellationTokenSource();
+            await Task.WhenAny(running, Task.Delay(timeout, _host.Time, ended.Token));
+            ended.Cancel();
+            if (!running.IsCompleted)
+            {
+                attempt.Cancel();
+                throw new InvocationRefusedException(
+                    InvocationStatus.TimedOut,
+                    $"The step '{step.Item.Name}' did not end within {timeout}."
+                );
+            }
+        }
+
+        return await running;
     }
 
     /// <summary>
@@ -151,10 +262,14 @@ internal sealed partial class WorkflowTurn
         }
 
         var outcome = LimitOutcome(end.Outcome, _run.Bytes);
+        if (outcome.Kind == HistoryKind.Retrying && _run.IsCancelling)
+        {
+            outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
+        }
+
         if (end.Sql is not { } scope)
         {
-            _mustSave = true;
-            _run.Add(outcome);
+            await AcceptAsync(outcome, null);
             return true;
         }
 
@@ -168,7 +283,7 @@ internal sealed partial class WorkflowTurn
                 await CheckpointAsync();
             }
 
-            _run.Add(outcome);
+            Add(outcome);
             Save();
             await CheckpointAsync(outcome.Kind == HistoryKind.Completed ? scope.Transaction : null);
             return true;
@@ -179,44 +294,47 @@ internal sealed partial class WorkflowTurn
         }
     }
 
-    private void OnStepEnded(StepEnd end)
+    private void Signal()
     {
         TaskCompletionSource? signal;
         lock (_ended)
         {
-            _ended.Enqueue(end);
             (signal, _signal) = (_signal, null);
         }
 
         signal?.SetResult();
     }
 
-    /// <summary>Dequeues the outcome of a finished step. Returns null if the queue is empty.</summary>
+    /// <summary>
+    /// Dequeues the outcome of a step that was not abandoned. Returns null if there is none.
+    /// </summary>
     private StepEnd? TakeEnd()
     {
         lock (_ended)
         {
-            if (!_ended.TryDequeue(out var end))
+            while (_ended.TryDequeue(out var end))
             {
-                return null;
+                if (_running.Remove(end.Outcome.Step, out var attempt))
+                {
+                    _holdsConnection = false;
+                    attempt.Dispose();
+                    return end;
+                }
             }
 
-            _running--;
-            return end;
+            return null;
         }
     }
 
-    /// <summary>Waits until a step has ended.</summary>
-    private async ValueTask<StepEnd?> NextEndAsync()
+    /// <summary>Waits until a step has ended, or optionally until a message has arrived.</summary>
+    private Task WaitAsync(bool orForMessage)
     {
-        Task ended;
         lock (_ended)
         {
-            ended = _ended.Count > 0 ? Task.CompletedTask : (_signal = new()).Task;
+            return _ended.Count > 0 || (orForMessage && _hasMessages)
+                ? Task.CompletedTask
+                : (_signal = new()).Task;
         }
-
-        await ended;
-        return TakeEnd();
     }
 
     private HistoryItem OutcomeOf(OpenStep step, byte[] result) =>
@@ -229,7 +347,7 @@ internal sealed partial class WorkflowTurn
 
     private HistoryItem OutcomeOf(OpenStep step, Exception failure)
     {
-        var text = $"{failure.GetType().Name}: {failure.Message}";
+        var text = WorkflowRun.TextOf(failure);
         if (failure is StepFailedException)
         {
             return Failure(step.Number, failure.Message);
@@ -258,6 +376,34 @@ internal sealed partial class WorkflowTurn
         {
             Data = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(text)),
         };
+
+    /// <summary>A running attempt of a step.</summary>
+    private sealed class Attempt : IDisposable
+    {
+        // Has neither a timer nor a link, and is not disposed, because an abandoned step still uses it.
+        private readonly CancellationTokenSource _source = new();
+        private readonly CancellationTokenRegistration _link;
+
+        public Attempt(CancellationToken interrupt) => _link = interrupt.Register(Cancel);
+
+        public CancellationToken Token => _source.Token;
+
+        public Task<StepEnd>? Ended { get; set; }
+
+        public void Cancel()
+        {
+            try
+            {
+                _source.Cancel();
+            }
+            catch (AggregateException)
+            {
+                // A callback of the step has thrown. The step's own outcome still counts.
+            }
+        }
+
+        public void Dispose() => _link.Unregister();
+    }
 
     /// <summary>The outcome of one attempt to run a step.</summary>
     /// <param name="Outcome">Result or error of the attempt.</param>

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -39,6 +40,7 @@ internal sealed partial class WorkflowTurn(
     private Workflow _status = null!;
     private WorkflowRun _run = null!;
     private StepScope? _ownScope;
+    private bool _usesScope;
 
     public FunctionAddress Address => _call.Address;
 
@@ -53,15 +55,12 @@ internal sealed partial class WorkflowTurn(
     public string Seed =>
         $"{Address}/{_id}/{_status.CreatedAt.ToUnixTimeMilliseconds()}/{_status.Continuations}";
 
-    /// <summary>
-    /// Service provider of the running step. Outside a step, the provider of the workflow's own
-    /// scope.
-    /// </summary>
-    public IServiceProvider Services =>
-        (
-            (_run.IsCurrent ? null : StepScope.Of(context))
-            ?? (_ownScope ??= new StepScope(context, isOfStep: false))
-        ).Services;
+    /// <summary>Whether the workflow's code is repeating what it has done before.</summary>
+    public bool IsReplaying { get; private set; }
+
+    /// <summary>Services of the running step. Null outside a step.</summary>
+    public IServiceProvider? StepServices =>
+        _run.IsCurrent ? null : StepScope.Of(context)?.Services;
 
     private long NowMs => Now.ToUnixTimeMilliseconds();
 
@@ -69,6 +68,15 @@ internal sealed partial class WorkflowTurn(
 
     /// <summary>Cancelled when the node stops.</summary>
     private CancellationToken StoppingToken => context.CallerToken;
+
+    /// <summary>Returns the scope from which the workflow's own code gets a service.</summary>
+    /// <param name="type">Type of the service. Null for a keyed service.</param>
+    public IServiceProvider ScopeOf(Type? type)
+    {
+        var services = (_ownScope ??= new StepScope(context, isOfStep: false)).Services;
+        _usesScope |= type is null || services.GetService<SingletonTypes>()?.Contains(type) != true;
+        return services;
+    }
 
     /// <summary>Continues the workflow.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -95,6 +103,11 @@ internal sealed partial class WorkflowTurn(
 
     private async ValueTask<InvocationResult> ReceiveAsync()
     {
+        if (_host.Source is { Event.IsConsumed: true })
+        {
+            return InvocationResult.Completed();
+        }
+
         var store = new RecordReader(_host.Engine, _call.Home, _host.EventRevision);
         var stored = await store.ReadRecordAsync(
             WorkflowRecords.KeyOf(Address.Function, _id),
@@ -108,6 +121,21 @@ internal sealed partial class WorkflowTurn(
 
         _status = status ?? NewStatus();
         var loaded = await LoadAsync(store);
+        if (
+            _status.WaitsFor is [WorkflowRecords.Restarting]
+            || (_status.HasEnded && input == WorkflowMessage.Restart)
+        )
+        {
+            loaded = null;
+            Reset();
+        }
+
+        if (input.Kind == WorkflowInputKind.Terminate)
+        {
+            await TerminateAsync(Payload);
+            return await CommitAsync(null);
+        }
+
         if (!Receive(out var inputs))
         {
             return await CommitAsync(loaded);
@@ -131,8 +159,16 @@ internal sealed partial class WorkflowTurn(
             await DeliverAsync(item);
         }
 
+        await RestoreProgressAsync();
         var isPaused = !await RunStepsAsync();
         await SaveAllAsync();
+        if (_termination is { } reason)
+        {
+            await TerminateAsync(reason);
+            return await CommitAsync(null);
+        }
+
+        await DeleteTimeoutsAsync();
         Conclude(isPaused);
         return await CommitAsync(isPaused ? null : loaded);
     }
@@ -193,7 +229,10 @@ internal sealed partial class WorkflowTurn(
         loaded.Context.Turn = this;
         _run = loaded.Run;
         _run.EarliestMs = input.Kind == WorkflowInputKind.Rewind ? NowMs : 0;
+        IsReplaying = true;
         _run.Advance();
+        IsReplaying = false;
+        _run.Closed.Clear();
         return loaded;
     }
 
@@ -203,7 +242,7 @@ internal sealed partial class WorkflowTurn(
     /// </summary>
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
-        await CancelChildrenAsync();
+        await SignalChildrenAsync(WorkflowInputKind.Cancel, default);
         _status = _status with { LastStep = _run.LastStep };
         _history = [.. _history.Take(at), new HistoryItem(HistoryKind.Abandoned, 0, NowMs)];
         var loaded = Resume(null);
@@ -222,11 +261,11 @@ internal sealed partial class WorkflowTurn(
     /// </summary>
     private void CacheIfReusable(LoadedWorkflow? loaded)
     {
-        // A workflow is not cached if its code has resolved services outside a step. The services are
+        // A workflow is not cached if its code has resolved scoped services outside a step. They are
         // disposed when the turn ends, so the code must be replayed to resolve them again.
         if (
             loaded is { Run: { HasEnded: false, BlockedReason: null }, Records.Waiting: [] }
-            && _ownScope is null
+            && !_usesScope
             && !_status.HasEnded
         )
         {
@@ -243,13 +282,36 @@ internal sealed partial class WorkflowTurn(
     {
         if (item.Kind == HistoryKind.Cancelled && _run.CanBeCancelled)
         {
-            await CancelChildrenAsync();
+            await SignalChildrenAsync(WorkflowInputKind.Cancel, default);
         }
 
         if (item.Step == 0 || _run.IsOpen(item.Step))
         {
-            _run.Add(item);
+            Add(item);
         }
+    }
+
+    /// <summary>
+    /// Passes an input to the workflow's code, and stops what the code no longer waits for.
+    /// </summary>
+    private void Add(HistoryItem item)
+    {
+        _run.Add(item);
+        foreach (var step in _run.Closed.ToArray())
+        {
+            Abandon(step.Number);
+            if (step.IsDropped && step.Item.Child is not null)
+            {
+                SignalChild(step.Item, WorkflowInputKind.Cancel, default);
+            }
+
+            if (step.Item.DueMs != 0)
+            {
+                _endedPauses.Add((step.Number, step.Item.DueMs));
+            }
+        }
+
+        _run.Closed.Clear();
     }
 
     /// <summary>
@@ -311,60 +373,5 @@ internal sealed partial class WorkflowTurn(
         {
             PutUnfinished();
         }
-    }
-
-    private void End(WorkflowState state, string? error, InvocationResult? result)
-    {
-        Put(
-            _status with
-            {
-                State = state,
-                Error = string.IsNullOrEmpty(error) ? null : WorkflowLimits.Truncate(error),
-                Result = result,
-                WaitsFor = [],
-                EndedAt = Now,
-            }
-        );
-        _records.Rewrite();
-        if (_status.Parent is not { } parent)
-        {
-            return;
-        }
-
-        if (result is { } answer)
-        {
-            var type = ResponseHead.Join(answer.ContentType, answer.Head);
-            Reply(parent, WorkflowInputKind.Result, type, answer.Body);
-        }
-        else
-        {
-            var text = _status.Error ?? $"The workflow '{_id}' ended in the state {state}.";
-            Reply(parent, WorkflowInputKind.Failure, null, Encoding.UTF8.GetBytes(text));
-        }
-    }
-
-    private void ContinueAsNew(ReadOnlyMemory<byte> next)
-    {
-        _records.RemoveAll();
-        _records.AppendWaiting(
-            _cause,
-            new HistoryItem(HistoryKind.Started, 0, NowMs) { Data = next }
-        );
-        foreach (var unread in _run.Unread)
-        {
-            _records.AppendWaiting(_cause, unread);
-        }
-
-        Wake();
-        Put(
-            _status with
-            {
-                State = WorkflowState.Running,
-                Error = null,
-                Continuations = _status.Continuations + 1,
-                LastStep = _run.LastStep,
-                WaitsFor = [],
-            }
-        );
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -24,14 +25,9 @@ internal static class CallResponse
     )
     {
         ThrowIfFailed(caller, callee, result);
-        if (result.Body.IsEmpty)
-        {
-            return default;
-        }
-
         try
         {
-            return JsonSerializer.Deserialize(result.Body.Span, type);
+            return WebJson.Read(result.Body.Span, result.ContentType, type);
         }
         catch (JsonException e)
         {

@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
 using System.Reflection;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
 using Waverless.Functions;
 using Waverless.Invocations;
 using static Waverless.Runtime.Managed.GenericTypes;
@@ -151,7 +151,7 @@ internal static class ResponseBinding
             ? FunctionResults.Empty
             : response.ToResult(
                 context,
-                type => WebPayload.TypeOf(context, JsonSerializerOptions.Web.GetTypeInfo(type))
+                type => WebPayload.TypeOf(context, WebJson.Options.GetTypeInfo(type))
             );
 
     private static ResponseWriter<T> Writer<T>()
@@ -175,7 +175,7 @@ internal static class ResponseBinding
     {
         try
         {
-            return JsonSerializerOptions.Web.GetTypeInfo(type);
+            return WebJson.Options.GetTypeInfo(type);
         }
         catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
         {

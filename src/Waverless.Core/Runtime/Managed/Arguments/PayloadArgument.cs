@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -109,7 +109,7 @@ internal static class PayloadArgument
     {
         try
         {
-            var type = JsonSerializerOptions.Web.GetTypeInfo(parameter.Type);
+            var type = WebJson.Options.GetTypeInfo(parameter.Type);
             var isOpen = parameter.Type.IsInterface || parameter.Type.IsAbstract;
             if (!isOpen || type.Kind != JsonTypeInfoKind.Object || IsPolymorphic(type))
             {

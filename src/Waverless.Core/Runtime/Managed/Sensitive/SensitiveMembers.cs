@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
 
 namespace Waverless.Runtime.Managed;
 
@@ -103,7 +103,7 @@ internal static class SensitiveMembers
             || typeof(Delegate).IsAssignableFrom(type)
             || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>))
             || type.GetInterface("IResult") is not null;
-        return !isWrapper && SensitiveContract.Find(JsonSerializerOptions.Web, type) is { } contract
+        return !isWrapper && SensitiveContract.Find(WebJson.Options, type) is { } contract
             ? fields(SensitiveContract.Of(contract))
             : marked.Concat(type.GenericTypeArguments.SelectMany(part => FieldsOf(part, fields)));
     }

@@ -1,0 +1,26 @@
+using Microsoft.Extensions.Logging;
+
+namespace Waverless.Workflows;
+
+/// <summary>A logger that is silent while the code of a workflow repeats what it has done before.</summary>
+internal sealed class ReplayLogger(WorkflowContext flow, ILogger inner) : ILogger
+{
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => inner.BeginScope(state);
+
+    public bool IsEnabled(LogLevel logLevel) => !flow.IsReplaying && inner.IsEnabled(logLevel);
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (IsEnabled(logLevel))
+        {
+            inner.Log(logLevel, eventId, state, exception, formatter);
+        }
+    }
+}

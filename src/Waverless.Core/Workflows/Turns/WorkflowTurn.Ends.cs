@@ -1,0 +1,97 @@
+using System.Text;
+using Waverless.Invocations;
+using Waverless.Jobs;
+
+namespace Waverless.Workflows;
+
+/// <content>Ends the workflow, or lets it begin again.</content>
+internal sealed partial class WorkflowTurn
+{
+    private async ValueTask TerminateAsync(ReadOnlyMemory<byte> reason)
+    {
+        await SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
+        _endedPauses.AddRange(
+            from step in WorkflowTimeline.Of(_history)
+            where step is { EndedAt: null, DueAt: not null }
+            select (step.Number, step.DueAt!.Value.ToUnixTimeMilliseconds())
+        );
+        await DeleteTimeoutsAsync();
+        End(WorkflowState.Terminated, Encoding.UTF8.GetString(reason.Span), null);
+    }
+
+    /// <summary>
+    /// Forgets the run that has ended. Its step numbers are not used again, because its calls can still
+    /// respond. The new creation time gives the new run its own ids and random numbers.
+    /// </summary>
+    private void Reset()
+    {
+        var lastStep = _history.Aggregate(
+            _status.LastStep,
+            (last, item) => Math.Max(last, item.Step)
+        );
+        _records.RemoveAll();
+        (_history, _saved) = ([], 0);
+        Put(
+            (_status.HasEnded ? _status.Restarted(Now) : _status) with
+            {
+                LastStep = lastStep,
+                WaitsFor = ["start"],
+            }
+        );
+    }
+
+    private void End(WorkflowState state, string? error, InvocationResult? result)
+    {
+        Put(
+            _status with
+            {
+                State = state,
+                Error = string.IsNullOrEmpty(error) ? null : WorkflowLimits.Truncate(error),
+                Result = result,
+                WaitsFor = [],
+                EndedAt = Now,
+            }
+        );
+        _records.Rewrite();
+        if (_status.Parent is not { } parent)
+        {
+            return;
+        }
+
+        if (result is { } answer)
+        {
+            var type = ResponseHead.Join(answer.ContentType, answer.Head);
+            Reply(parent, WorkflowInputKind.Result, type, answer.Body);
+        }
+        else
+        {
+            var text = _status.Error ?? $"The workflow '{_id}' ended in the state {state}.";
+            Reply(parent, WorkflowInputKind.Failure, null, Encoding.UTF8.GetBytes(text));
+        }
+    }
+
+    private void ContinueAsNew(ReadOnlyMemory<byte> next)
+    {
+        _records.RemoveAll();
+        _records.AppendWaiting(
+            _cause,
+            new HistoryItem(HistoryKind.Started, 0, NowMs) { Data = next }
+        );
+        foreach (var unread in _run.Unread)
+        {
+            _records.AppendWaiting(_cause, unread);
+        }
+
+        SendSelf(new WorkflowInput(WorkflowInputKind.Wake), TimeSpan.Zero);
+        Put(
+            _status with
+            {
+                State = WorkflowState.Running,
+                Error = null,
+                Continuations = _status.Continuations + 1,
+                LastStep = _run.LastStep,
+                WaitsFor = [],
+            }
+        );
+    }
+}

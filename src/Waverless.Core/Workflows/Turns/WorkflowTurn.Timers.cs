@@ -1,0 +1,116 @@
+using System.Globalization;
+using System.Text;
+using Waverless.Events;
+using Waverless.Jobs;
+
+namespace Waverless.Workflows;
+
+/// <content>Sets and deletes the delayed messages that end pauses and timeouts.</content>
+internal sealed partial class WorkflowTurn
+{
+    /// <summary>Number of other messages after which the search for a timeout gives up.</summary>
+    private const int SearchedMax = 1_024;
+
+    /// <summary>Shortest retention of an ended workflow. Its id cannot be used again earlier.</summary>
+    private const int RetentionMsMin = 60_000;
+
+    // Pauses and waits that have ended in this turn, with their due times.
+    private readonly List<(long Step, long DueMs)> _endedPauses = [];
+
+    // Steps that had ended before they were saved, so that they never got a message.
+    private readonly HashSet<long> _unscheduled = [];
+
+    /// <summary>Tells this workflow's timers from those of earlier workflows with the same id.</summary>
+    private string Birth =>
+        _status.CreatedAt.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
+
+    // The timers of earlier releases have no name.
+    private bool IsOfEarlierWorkflow(WorkflowInput timer, EventRecord record) =>
+        timer.Name.Length > 0
+            ? timer.Name != Birth
+            : record.CreatedMs <= _status.CreatedAt.ToUnixTimeMilliseconds() - RetentionMsMin;
+
+    /// <summary>
+    /// Sends the workflow a delayed message that arrives when a pause, a timeout or a retry delay has
+    /// elapsed.
+    /// </summary>
+    private void SchedulePauseEnd(HistoryItem item)
+    {
+        // item.TimeMs is in the future if the clock was set back after the item was recorded.
+        var leftMs = item.DueMs - Math.Max(NowMs, item.TimeMs);
+        SendSelf(
+            new WorkflowInput(WorkflowInputKind.Timer, item.Step, Birth),
+            TimeSpan.FromMilliseconds(Math.Max(1, leftMs))
+        );
+    }
+
+    /// <summary>
+    /// Adds the deletion of timeouts that are no longer needed to the next commit. A message that is not
+    /// found stays, and has no effect when it is due.
+    /// </summary>
+    private async ValueTask DeleteTimeoutsAsync()
+    {
+        if (_run is { HasEnded: true })
+        {
+            _endedPauses.AddRange(_run.Open.Select(step => (step.Number, step.Item.DueMs)));
+        }
+
+        var pending = _endedPauses
+            .Where(pause =>
+                pause.DueMs > NowMs + ClockSkewMsMax && !_unscheduled.Contains(pause.Step)
+            )
+            .Take(WorkflowLimits.MessagesPerCommit);
+        foreach (var (step, dueMs) in pending)
+        {
+            if (await FindTimerAsync(step, dueMs) is { } position)
+            {
+                _batch.Commit.Complete(
+                    Encoding.UTF8.GetBytes(Address.Function),
+                    EventState.Delayed,
+                    position
+                );
+            }
+        }
+    }
+
+    // The message is due slightly after the step, because its delay counts from its commit.
+    private async ValueTask<EventPosition?> FindTimerAsync(long step, long dueMs)
+    {
+        var query = new EventQuery(Address.Function, EventState.Delayed);
+        var after = new EventPosition(dueMs, 0, 0, 0);
+        for (
+            var limit = 1;
+            limit <= SearchedMax && after.DueMs <= dueMs + ClockSkewMsMax;
+            limit *= 4
+        )
+        {
+            var page = await _host.Engine.ReadEventsAsync(
+                _call.Home,
+                query,
+                after,
+                limit,
+                StoppingToken
+            );
+            foreach (var stored in page)
+            {
+                after = stored.Position;
+                if (
+                    EventRecord.Decode(stored.Record.Span) is { } record
+                    && record.OrderingKey.Span.SequenceEqual(_call.Event!.OrderingKey.Span)
+                    && WorkflowInput.Of(record) is { Kind: WorkflowInputKind.Timer } timer
+                    && timer.Step == step
+                )
+                {
+                    return stored.Position;
+                }
+            }
+
+            if (query.IsLast(page, limit))
+            {
+                break;
+            }
+        }
+
+        return null;
+    }
+}
