@@ -27,7 +27,7 @@ public sealed class EntityGenerator : IIncrementalGenerator
             {
                 if (entity is not null)
                 {
-                    var name = entity.Type["global::".Length..];
+                    var name = entity.Type["global::".Length..].Replace("@", "");
                     output.AddSource($"{name}.Entity.g.cs", EntityWriter.Write(entity));
                 }
             }

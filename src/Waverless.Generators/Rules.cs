@@ -109,6 +109,12 @@ internal static class Rules
         "The type '{0}' cannot be an entity: {1}"
     );
 
+    public static readonly DiagnosticDescriptor EntityNeedsContext = Warning(
+        "WVL040",
+        "The entity needs a JSON context",
+        "In the entity '{0}', {1}; set Json to a JSON context that contains the type"
+    );
+
     public static readonly DiagnosticDescriptor BadEntityKey = Error(
         "WVL018",
         "The key of the entity is invalid",

@@ -1,4 +1,5 @@
 using Waverless.Concurrency;
+using Waverless.Entities.Storing;
 using Waverless.Kv;
 
 namespace Waverless.Entities;
@@ -8,7 +9,8 @@ public static class EntityErasureExtensions
 {
     /// <summary>
     /// Deletes an entity and its index entries together with their earlier values, which the change
-    /// log otherwise keeps. If the operation fails or is cancelled, repeat it.
+    /// log otherwise keeps. Also deletes its entries in indexes that the type no longer declares.
+    /// If the operation fails or is cancelled, repeat it.
     /// </summary>
     /// <typeparam name="T">Type of the entity.</typeparam>
     /// <param name="store">Store of the app.</param>
@@ -25,6 +27,9 @@ public static class EntityErasureExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(store);
         var deleted = await store.DeleteAsync(key, ct);
-        return deleted.IsCommitted ? await store.EraseAsync(key.Key, ct) : deleted;
+        return !deleted.IsCommitted
+            ? deleted
+            : await StaleEntries.DeleteAsync<T>(new HostEntityStore(store, ct), key.Key)
+                ?? await store.EraseAsync(key.Key, ct);
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
-using System.Text;
 using Waverless.Entities.Keys;
+using Waverless.Entities.Storing;
 using Waverless.Kv;
 
 namespace Waverless.Entities;
@@ -17,17 +17,27 @@ public sealed class EntityIndex<T>
     where T : class, IEntity<T>
 {
     private readonly Action<T, EntityKeyWriter> _values;
+    private readonly Type[] _types;
     private string _area = "";
-    private byte[]? _prefix;
 
     /// <summary>Creates an index.</summary>
     /// <param name="properties">Names of the properties in the order of the index.</param>
     /// <param name="values">Appends the values of the properties to a key.</param>
     public EntityIndex(string[] properties, Action<T, EntityKeyWriter> values)
+        : this(properties, [], values) { }
+
+    /// <summary>Creates an index that detects changes of the types of its properties.</summary>
+    /// <param name="properties">Names of the properties in the order of the index.</param>
+    /// <param name="types">Types of the properties.</param>
+    /// <param name="values">Appends the values of the properties to a key.</param>
+    public EntityIndex(string[] properties, Type[] types, Action<T, EntityKeyWriter> values)
     {
         Properties = [.. properties];
+        _types = types;
         _values = values;
     }
+
+    internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types);
 
     internal ImmutableArray<string> Properties { get; }
 
@@ -43,13 +53,27 @@ public sealed class EntityIndex<T>
     /// <summary>Common prefix of all keys in this index.</summary>
     internal string Prefix => $"{_area}{Name}/";
 
+    private byte[] PrefixBytes => field ??= System.Text.Encoding.UTF8.GetBytes(Prefix);
+
     internal void SetArea(string area) => _area = area;
+
+    /// <summary>Returns the key of the entity to which an entry of this index belongs.</summary>
+    internal ReadOnlySpan<byte> EntityKeyOf(KvKey entry)
+    {
+        var rest = entry.Span[PrefixBytes.Length..];
+        for (var value = 0; value < Properties.Length; value++)
+        {
+            rest = rest[(rest.IndexOf(IndexValue.End) + 1)..];
+        }
+
+        return rest;
+    }
 
     /// <summary>Returns the key of the index entry for an entity.</summary>
     internal KvKey KeyOf(T entity, KvKey key)
     {
         var writer = new EntityKeyWriter();
-        writer.Buffer.Write(_prefix ??= Encoding.UTF8.GetBytes(Prefix));
+        writer.Buffer.Write(PrefixBytes);
         _values(entity, writer);
         writer.Buffer.Write(key.Span);
         return writer.Buffer.ToKey();

@@ -6,9 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Waverless.Entities;
 
 /// <summary>
-/// Creates the JSON metadata of an entity whose properties have simple types. The metadata uses the
-/// web defaults. Generated code needs this class, because the System.Text.Json source generator
-/// cannot process the output of another generator.
+/// Creates the JSON metadata of an entity in assemblies that an earlier version of the source generator
+/// has built. The current generator uses <see cref="Json.EntityContract"/>.
 /// </summary>
 /// <typeparam name="T">Type of the entity.</typeparam>
 /// <param name="create">Creates an entity from the values of the properties.</param>

@@ -119,27 +119,21 @@ public sealed class EntityQuery<T>
     public async ValueTask<long> CountAsync()
     {
         CallerContext.Leave();
-        var count = 0L;
-        var scan = Scan(long.MaxValue);
-        while (await scan.ReadAsync() is { } entries)
-        {
-            count += entries.Count;
-        }
-
-        return count;
+        return await Scan(long.MaxValue).CountAsync();
     }
 
     /// <summary>Reads all matching entities, using several scans.</summary>
     /// <remarks>
     /// Outside an atomic function, the result is not a snapshot. An entity that changes during the
-    /// read can appear in its old or new state. It can appear twice if it moves within the index.
+    /// read can appear in its old or new state. No entity appears twice, also if the loop
+    /// changes it. For this purpose, a query that uses an index keeps the keys that it has returned.
     /// </remarks>
     /// <exception cref="InvalidOperationException">No index serves the query.</exception>
     public async IAsyncEnumerable<T> AllAsync()
     {
         CallerContext.Leave();
         var scan = Scan(long.MaxValue);
-        while (await scan.ReadAsync() is { } entries)
+        while (await scan.ReadUnseenAsync() is { } entries)
         {
             foreach (var entry in entries)
             {

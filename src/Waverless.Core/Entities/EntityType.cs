@@ -3,6 +3,8 @@ using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Entities.Json;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -37,6 +39,7 @@ public sealed class EntityType<T>
         _json = json;
         var area = IndexKeys.Prefix + pattern.Replace("{}", "*", StringComparison.Ordinal) + "/";
         IndexPattern = KeyPattern.Parse(area + "{*}");
+        IndexRange = KvRange.Prefix(area);
         StateKey = area + ".ready";
         BuildKey = area + ".build";
         foreach (var index in indexes)
@@ -55,6 +58,9 @@ public sealed class EntityType<T>
 
     /// <summary>Pattern of all keys that the indexes use.</summary>
     internal KeyPattern IndexPattern { get; }
+
+    /// <summary>Range of all keys that the indexes use, including removed indexes.</summary>
+    internal KvRange IndexRange { get; }
 
     /// <summary>Key of the <see cref="IndexState"/>.</summary>
     internal KvKey StateKey { get; }
@@ -82,10 +88,37 @@ public sealed class EntityType<T>
     /// <summary>Version of the entities that this program writes.</summary>
     internal static int Version => T.Migration?.Version ?? EntityVersion.First;
 
+    private EntityCodec<T> Codec => field ??= new EntityCodec<T>(_json);
+
     /// <summary>
     /// Returns whether an entry that was read from <see cref="Range"/> is an entity of this type.
     /// </summary>
-    internal bool IsEntity(KvEntry entry) => Pattern.Matches(entry.Key.Span);
+    /// <remarks>
+    /// Keys of another type can match the pattern: <c>order-line-2</c> matches <c>order-{}</c>. The value
+    /// of such a key does not lead back to the key.
+    /// </remarks>
+    internal bool IsEntity(KvEntry entry)
+    {
+        if (!Pattern.Matches(entry.Key.Span))
+        {
+            return false;
+        }
+
+        if (KeyOwnership.ContainsKeyParts(Pattern, entry))
+        {
+            return true;
+        }
+
+        try
+        {
+            return KeyOf(Decode(entry)) == entry.Key;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // A damaged entity must still fail the read, so only a key that could be foreign is skipped.
+            return !KeyOwnership.CanBeForeign(Pattern, entry.Key.Span);
+        }
+    }
 
     internal KvKey KeyOf(T entity) => _keyOf(entity).Key;
 
@@ -103,7 +136,7 @@ public sealed class EntityType<T>
 
     internal byte[] Encode(T entity)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(entity, _json);
+        var json = Codec.Write(entity);
         return Version == EntityVersion.First ? json : EntityVersion.Add(json, Version);
     }
 
@@ -128,7 +161,11 @@ public sealed class EntityType<T>
             return T.Migration!.Convert(entry);
         }
 
-        return JsonSerializer.Deserialize(entry.Value.Span, _json)
+        return Codec.Read(
+                version == EntityVersion.First
+                    ? entry.Value.Span
+                    : EntityVersion.Remove(entry.Value.Span)
+            )
             ?? throw new JsonException(
                 $"The key '{entry.Key}' contains null; expected JSON for {typeof(T).Name}."
             );

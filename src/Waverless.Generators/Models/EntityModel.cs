@@ -6,7 +6,7 @@ namespace Waverless.Generators.Models;
 /// </summary>
 /// <param name="Namespace">Namespace of the type. Empty for the global namespace.</param>
 /// <param name="Keyword">Keyword of the declaration: <c>class</c> or <c>record</c>.</param>
-/// <param name="Name">Name of the type.</param>
+/// <param name="Name">Name of the type, as C# code.</param>
 /// <param name="Pattern">Pattern of the keys without the names of the placeholders.</param>
 /// <param name="Key">Literals and properties of the key, in order.</param>
 /// <param name="Properties">Properties that can be indexed.</param>
@@ -37,22 +37,15 @@ internal sealed record KeyPiece(string Text, string? Type);
 /// <summary>A property that can be indexed.</summary>
 /// <param name="Name">Name of the property.</param>
 /// <param name="Type">Type of the property, as C# code.</param>
+/// <param name="RuntimeType">Type of the property for <c>typeof</c>.</param>
 /// <param name="IsIndexed">Whether an index contains the property.</param>
-internal sealed record EntityProperty(string Name, string Type, bool IsIndexed);
+internal sealed record EntityProperty(string Name, string Type, string RuntimeType, bool IsIndexed);
 
-/// <summary>Describes how an entity is created from the values of its JSON properties.</summary>
-/// <param name="Values">The stored properties.</param>
-/// <param name="Arguments">Number of values that are arguments of the constructor.</param>
-internal sealed record EntityShape(EquatableArray<JsonValue> Values, int Arguments);
-
-/// <summary>A property that is stored as JSON.</summary>
-/// <param name="Name">Name of the property.</param>
-/// <param name="Type">Type of the property, as C# code.</param>
-/// <param name="Converters">Calls that add the converters of the type.</param>
-/// <param name="DefaultValue">Value to use if the JSON lacks the property, as C# code.</param>
-internal sealed record JsonValue(string Name, string Type, string Converters, string DefaultValue);
+/// <summary>Describes the JSON of an entity that has no JSON context.</summary>
+/// <param name="Calls">Calls of <c>EntityContract</c>, as C# code.</param>
+internal sealed record EntityShape(EquatableArray<string> Calls);
 
 /// <summary>The result of reading an entity.</summary>
 /// <param name="Entity">The entity. Null if the declaration is invalid.</param>
-/// <param name="Findings">Errors.</param>
+/// <param name="Findings">Errors and warnings.</param>
 internal sealed record EntityReadResult(EntityModel? Entity, EquatableArray<Finding> Findings);

@@ -43,7 +43,13 @@ internal static class EntityWriter
             .Line($"static entity => KeyOf({string.Join(", ", Parts(entity, "entity."))}),");
         if (entity.Json is { } json)
         {
-            WriteJson(code, entity, json);
+            code.Line($"new {Namespace}.Json.EntityContract()");
+            foreach (var call in json.Calls)
+            {
+                code.Line($"    {call}");
+            }
+
+            code.Line($"    .Build<{entity.Type}>()");
         }
         else
         {
@@ -57,40 +63,16 @@ internal static class EntityWriter
         {
             var names = string.Join(", ", index.Select(Names.Literal));
             var values = string.Concat(index.Select(name => $".Value(entity.@{name})"));
+            var types = index.Select(name =>
+                $"typeof({entity.Properties.First(one => one.Name == name).RuntimeType})"
+            );
             code.Line($", new {Namespace}.EntityIndex<{entity.Type}>(")
-                .Line($"    new string[] {{ {names} }}, static (entity, key) => key{values})");
+                .Line($"    new string[] {{ {names} }},")
+                .Line($"    new global::System.Type[] {{ {string.Join(", ", types)} }},")
+                .Line($"    static (entity, key) => key{values})");
         }
 
         code.Indent(-1).Line(");");
-    }
-
-    private static void WriteJson(CodeText code, EntityModel entity, EntityShape json)
-    {
-        var values = json.Values.Select(
-            (value, i) => (value.Name, Code: $"({value.Type})values[{i}]!")
-        );
-        var arguments = string.Join(", ", values.Take(json.Arguments).Select(value => value.Code));
-        var others = string.Join(
-            ", ",
-            values.Skip(json.Arguments).Select(value => $"@{value.Name} = {value.Code}")
-        );
-        var initializer = others.Length == 0 ? "" : $" {{ {others} }}";
-        code.Line($"new {Namespace}.EntityJson<{entity.Type}>(")
-            .Line($"    static values => new {entity.Type}({arguments}){initializer})");
-        foreach (var converters in json.Values.Select(value => value.Converters).Distinct())
-        {
-            code.Line($"    {converters}");
-        }
-
-        foreach (var value in json.Values)
-        {
-            code.Line(
-                $"    .Property<{value.Type}>({Names.Literal(value.Name)}, static entity => "
-                    + $"entity.@{value.Name}, {value.DefaultValue})"
-            );
-        }
-
-        code.Line("    .Build()");
     }
 
     private static void WriteKey(CodeText code, EntityModel entity)

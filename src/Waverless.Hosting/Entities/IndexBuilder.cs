@@ -68,7 +68,9 @@ internal sealed class IndexBuilder<T>(
             {
                 return;
             }
-            catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
+            catch (Exception invalid)
+                when (invalid is JsonException or InvalidOperationException or NotSupportedException
+                )
             {
                 Log.IndexNotBuilt(logger, invalid, typeof(T).Name, app);
                 health.GiveUp(WorkKind.IndexBuild, subject, invalid.Message);

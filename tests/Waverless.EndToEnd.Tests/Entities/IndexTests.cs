@@ -216,7 +216,8 @@ public sealed class IndexTests
         await building;
         await CompareAsync(store);
         Assert.Equal(
-            "Price\nColor\nGroup+Price",
+            "Price\nColor\nGroup+Price\n=Price 0=number\n=Color 0=enum? 0.Red=0 0.Green=1\n"
+                + "=Group+Price 0=text 1=number",
             await store.GetTextAsync("~index/item_*_*/.ready")
         );
     }

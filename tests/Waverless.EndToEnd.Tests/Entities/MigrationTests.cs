@@ -11,6 +11,7 @@ namespace Waverless.EndToEnd.Entities;
 public sealed class MigrationTests
 {
     private const string State = "~index/person_*/.ready";
+    private const string Migrated = "Last.3\n#3\n=Last.3 0=text";
 
     [Fact]
     public async Task Earlier_entities_are_converted_when_they_are_read()
@@ -61,7 +62,7 @@ public sealed class MigrationTests
             (Person.OnConvert, Person.Converted) = (null, 0);
             await using var again = await StartAsync(w => w.AddMigration<Person>("shop"));
             var people = again.Store("shop");
-            while (await people.GetTextAsync(State) != "Last.3\n#3")
+            while (await people.GetTextAsync(State) != Migrated)
             {
                 await Task.Delay(1);
             }
@@ -105,7 +106,7 @@ public sealed class MigrationTests
         var store = host.Store("shop");
         await store.SaveAsync(new PersonV1(1, "Ann Smith"));
         await store.BuildIndexesAsync<Person>();
-        Assert.Equal("Last.3\n#3", await store.GetTextAsync(State));
+        Assert.Equal(Migrated, await store.GetTextAsync(State));
 
         var failure = await Assert.ThrowsAsync<JsonException>(async () =>
             await store.SaveAsync(new PersonV1(1, "Ann"))

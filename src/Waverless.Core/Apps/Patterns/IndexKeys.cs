@@ -14,6 +14,13 @@ internal static class IndexKeys
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith("~index/"u8);
 
     /// <summary>
+    /// Returns whether a key is an index entry of an entity. The key of an entry ends with <c>!</c> and
+    /// the entity's key.
+    /// </summary>
+    public static bool IsEntryOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> entity) =>
+        Contains(key) && key.EndsWith(entity) && key[..^entity.Length].EndsWith((byte)'!');
+
+    /// <summary>
     /// Returns whether the key is an index key and the pattern does not begin with
     /// <see cref="Prefix"/>.
     /// </summary>

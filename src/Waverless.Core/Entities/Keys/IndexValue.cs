@@ -35,6 +35,21 @@ internal static class IndexValue
         into.Write(End);
     }
 
+    /// <summary>
+    /// Converts a local time to UTC, with the offset that its JSON contains. A time of unspecified kind
+    /// counts as UTC, so that no key depends on the time zone.
+    /// </summary>
+    private static DateTime InstantOf(DateTime time)
+    {
+        if (time.Kind != DateTimeKind.Local)
+        {
+            return time;
+        }
+
+        var ticks = time.Ticks - TimeZoneInfo.Local.GetUtcOffset(time).Ticks;
+        return new DateTime(Math.Clamp(ticks, 0, DateTime.MaxValue.Ticks), DateTimeKind.Utc);
+    }
+
     private static void WritePresent<T>(KeyBuffer into, T value)
     {
         switch (value)
@@ -52,7 +67,7 @@ internal static class IndexValue
                 into.Write(time.UtcDateTime, TimeFormat);
                 break;
             case DateTime time:
-                into.Write(time, TimeFormat);
+                into.Write(InstantOf(time), TimeFormat);
                 break;
             case DateOnly date:
                 into.Write(date, "yyyy-MM-dd");

@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Entities.Queries;
 
 /// <summary>
-/// Reads the index entries of a query in pages. If the index is still incomplete, reads all entities
-/// and computes their index entries instead.
+/// Reads the index entries of a query in pages. If the index is incomplete or has another encoding, reads
+/// all entities and computes their index entries instead.
 /// </summary>
 /// <param name="store">Store of the entities.</param>
 /// <param name="plan">Index and range of the query.</param>
@@ -14,28 +14,20 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
     where T : class, IEntity<T>
 {
     private KvRange? _remaining = plan.Range;
-    private bool _isStarted;
+    private bool? _isComputed = plan.Index is null ? false : null;
+    private HashSet<KvKey>? _seen;
 
     /// <summary>Returns the next entries. Null after the last one.</summary>
     public async ValueTask<IReadOnlyList<KvEntry>?> ReadAsync()
     {
-        if (plan.Index is { } index && !_isStarted)
-        {
-            _isStarted = true;
-            var state = await IndexState.ReadAsync(store, T.Entity.StateKey);
-            if (!state.Contains(index.Name))
-            {
-                _remaining = null;
-                return await ComputeAsync(index);
-            }
-        }
-
         if (_remaining is not { } range || KeyOrder.Instance.Compare(range.From, range.To) >= 0)
         {
             return null;
         }
 
-        var page = await store.ScanAsync(range with { Limit = (int)Math.Min(count, int.MaxValue) });
+        _isComputed ??= !await IndexCheck.CanReadAsync(store, plan.Index!);
+        var limited = range with { Limit = (int)Math.Min(count, int.MaxValue) };
+        var page = _isComputed.Value ? await ComputeAsync(limited) : await store.ScanAsync(limited);
         _remaining = page.Next is { } next ? range.ContinueAt(next) : null;
 
         var entries = plan.Index is null
@@ -45,27 +37,69 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
         return entries;
     }
 
-    private async ValueTask<IReadOnlyList<KvEntry>> ComputeAsync(EntityIndex<T> index)
+    /// <summary>
+    /// Returns the next entries, without entities that were returned before and have since moved within
+    /// the index. Null after the last one.
+    /// </summary>
+    public async ValueTask<IReadOnlyList<KvEntry>?> ReadUnseenAsync()
     {
-        var found = new List<(KvKey Key, KvEntry Entry)>();
+        var entries = await ReadAsync();
+        if (entries is null || plan.Index is not { } index || (_seen is null && _remaining is null))
+        {
+            return entries;
+        }
+
+        var seen = _seen ??= [];
+        return
+        [
+            .. entries.Where(entry => seen.Add(new KvKey(index.EntityKeyOf(entry.Key).ToArray()))),
+        ];
+    }
+
+    public async ValueTask<long> CountAsync()
+    {
+        _isComputed ??= !await IndexCheck.CanReadAsync(store, plan.Index!);
+        if (_isComputed.Value)
+        {
+            return await EntriesAsync(plan.Range).LongCountAsync();
+        }
+
+        var counted = 0L;
+        while (await ReadAsync() is { } entries)
+        {
+            counted += entries.Count;
+        }
+
+        return counted;
+    }
+
+    private async ValueTask<KvPage> ComputeAsync(KvRange range)
+    {
+        var page = new ComputedPage(range.Limit, range.Reverse);
+        await foreach (var entry in EntriesAsync(range))
+        {
+            page.Add(entry);
+        }
+
+        return page.Finish();
+    }
+
+    /// <summary>Computes the index entries in a range, in the order of the entities' keys.</summary>
+    private async IAsyncEnumerable<KvEntry> EntriesAsync(KvRange range)
+    {
         await foreach (var entry in store.AllAsync<T>())
         {
-            var key = index.KeyOf(T.Entity.Decode(entry), entry.Key);
+            var key = plan.Index!.KeyOf(T.Entity.Decode(entry), entry.Key);
             if (
-                KeyOrder.Instance.Compare(key, plan.Range.From) >= 0
-                && KeyOrder.Instance.Compare(key, plan.Range.To) < 0
+                KeyOrder.Instance.Compare(key, range.From) >= 0
+                && KeyOrder.Instance.Compare(key, range.To) < 0
             )
             {
-                found.Add((key, entry));
+                yield return entry with
+                {
+                    Key = key,
+                };
             }
         }
-
-        found.Sort((left, right) => KeyOrder.Instance.Compare(left.Key, right.Key));
-        if (plan.Range.Reverse)
-        {
-            found.Reverse();
-        }
-
-        return [.. found.Select(item => item.Entry)];
     }
 }

@@ -148,13 +148,14 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
 
     /// <summary>
     /// Writes the <see cref="IndexState"/> record. Called if the record is missing or lists indexes
-    /// that this program does not maintain.
+    /// that this program does not maintain, or lacks their encodings.
     /// </summary>
     private async ValueTask CompleteStateAsync(IndexState state)
     {
         var names =
-            state.Revision is not null ? state.KnownTo(T.Entity.Parts)
-            : await IsFirstAsync() ? T.Entity.Parts
+            state.Revision is not null
+                ? await IndexCheck.ReviseAsync<T>(store, state, isThorough: false)
+            : await IsFirstAsync() ? IndexCheck.Complete<T>()
             : [];
         _batch.Set(T.Entity.StateKey, IndexState.Encode(names));
     }

@@ -21,6 +21,13 @@ internal static class EntityVersion
             ? version
             : First;
 
+    /// <summary>
+    /// Removes the version from the JSON of an entity, because a type discriminator must be the first
+    /// property, and a contract can reject or collect unknown properties.
+    /// </summary>
+    public static byte[] Remove(ReadOnlySpan<byte> json) =>
+        [(byte)'{', .. json[(json.IndexOf((byte)',') + 1)..]];
+
     /// <summary>Adds the version to the JSON of an entity.</summary>
     public static byte[] Add(byte[] json, int version)
     {

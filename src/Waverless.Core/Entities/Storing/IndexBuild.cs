@@ -46,6 +46,15 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     {
         var type = T.Entity;
         var state = await IndexState.ReadAsync(store, type.StateKey);
+        if (state.Revision is not null && !IndexCheck.IsVerified<T>(state))
+        {
+            var revised = await IndexCheck.ReviseAsync<T>(store, state, isThorough: true);
+            _batch.Clear();
+            state.Require(_batch, type.StateKey);
+            _batch.Set(type.StateKey, IndexState.Encode(revised));
+            return await store.CommitQuietlyAsync(_batch);
+        }
+
         var parts = type.Parts.Where(part => !state.Contains(part)).ToList();
         if (parts.Count == 0)
         {
@@ -60,7 +69,13 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         var isBegun = parts.TrueForAll(part => state.Names.Contains(IndexState.Unfinished(part)));
         if (!isBegun || progress is not { } present)
         {
-            var names = parts.Select(IndexState.Unfinished);
+            var names = parts
+                .Select(IndexState.Unfinished)
+                .Concat(
+                    missing
+                        .Where(index => state.EncodingOf(index.Name) is null)
+                        .Select(index => index.Encoding.Line)
+                );
             _batch.Set(type.StateKey, IndexState.Encode(state.Names.Union(names)));
             _batch.Set(type.BuildKey, [Deleting]);
             return await store.CommitQuietlyAsync(_batch);
@@ -75,7 +90,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         else
         {
             var next = new KvKey(present.Value[1..]);
-            await AddAsync(missing, next);
+            await AddAsync(state, missing, next);
         }
 
         // An index build changes only how entities are stored, so it must not trigger functions.
@@ -113,7 +128,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         _batch.Set(T.Entity.BuildKey, [Adding]);
     }
 
-    private async ValueTask AddAsync(List<EntityIndex<T>> missing, KvKey from)
+    private async ValueTask AddAsync(IndexState state, List<EntityIndex<T>> missing, KvKey from)
     {
         var all = T.Entity.Range with { Limit = _limit };
         var page = await store.ScanAsync(from.Utf8.IsEmpty ? all : all.ContinueAt(from));
@@ -139,7 +154,14 @@ internal sealed class IndexBuild<T>(IEntityStore store)
             return;
         }
 
-        _batch.Set(T.Entity.StateKey, IndexState.Encode(T.Entity.Parts));
+        _batch.Set(
+            T.Entity.StateKey,
+            IndexState.Encode(
+                T.Entity.Parts.Concat(
+                    T.Entity.Indexes.Select(index => state.EncodingOf(index.Name)!.Line)
+                )
+            )
+        );
         _batch.Delete(T.Entity.BuildKey);
     }
 

@@ -8,10 +8,14 @@ namespace Waverless.Entities.Storing;
 /// </summary>
 /// <remarks>
 /// An entity write commits only if this record is unchanged. A program can update only the indexes
-/// that it declares. Its writes therefore remove all other indexes from this record.
+/// that it declares. Its writes therefore remove all other indexes from this record. The same
+/// applies to an index with another <see cref="IndexEncoding"/>.
 /// </remarks>
 /// <param name="Revision">Revision of the record. Null if it does not exist.</param>
-/// <param name="Names">Names of the indexes. Those that are being built begin with <c>?</c>.</param>
+/// <param name="Names">
+/// Names of the indexes, followed by their encodings. Names of indexes that are being built begin with
+/// <c>?</c>.
+/// </param>
 internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
 {
     private const char Building = '?';
@@ -41,16 +45,18 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     /// <summary>Returns whether an index contains all entities.</summary>
     public bool Contains(string index) => Names.Contains(index);
 
-    /// <summary>
-    /// Returns the items of <see cref="Names"/> that refer to one of the given indexes, whether the
-    /// index is complete or still being built.
-    /// </summary>
-    public IEnumerable<string> KnownTo(IEnumerable<string> indexes) =>
-        Names.IntersectBy(indexes, name => name.TrimStart(Building));
+    /// <summary>Returns whether an index is complete or is being built.</summary>
+    public bool IsListed(string index) => Contains(index) || Contains(Unfinished(index));
+
+    /// <summary>Returns the recorded encoding of an index. Null if there is none.</summary>
+    public IndexEncoding? EncodingOf(string index) =>
+        Names.FirstOrDefault(line => IndexEncoding.Describes(line, index)) is { } found
+            ? IndexEncoding.Parse(found)
+            : null;
 
     /// <summary>
     /// Returns whether this record exists in the store and lists only indexes that
-    /// <typeparamref name="T"/> declares.
+    /// <typeparamref name="T"/> declares, each with its current encoding.
     /// </summary>
     public bool IsKnownTo<T>()
         where T : class, IEntity<T>
@@ -60,7 +66,13 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
             return true;
         }
 
-        if (Revision is null || KnownTo(T.Entity.Parts).Count() < Names.Count)
+        var parts = T.Entity.Parts.Count(IsListed);
+        var indexes = T.Entity.Indexes.Where(index => IsListed(index.Name)).ToList();
+        if (
+            Revision is null
+            || parts + indexes.Count != Names.Count
+            || !indexes.TrueForAll(index => EncodingOf(index.Name)?.Covers(index.Encoding) == true)
+        )
         {
             return false;
         }

@@ -12,6 +12,7 @@ internal sealed class EntityReader
     private readonly INamedTypeSymbol _type;
     private readonly AttributeData _attribute;
     private readonly TypeDeclarationSyntax _syntax;
+    private readonly Compilation _compilation;
     private readonly List<Finding> _findings = [];
     private readonly List<IPropertySymbol> _properties;
 
@@ -20,18 +21,17 @@ internal sealed class EntityReader
         _type = (INamedTypeSymbol)found.TargetSymbol;
         _attribute = found.Attributes[0];
         _syntax = (TypeDeclarationSyntax)found.TargetNode;
+        _compilation = found.SemanticModel.Compilation;
         _properties =
         [
-            .. _type
-                .GetMembers()
+            .. EntityMembers
+                .Of(_type)
                 .OfType<IPropertySymbol>()
                 .Where(property =>
-                    !property.IsStatic
-                    && !property.IsIndexer
-                    && property.GetMethod is not null
-                    && property.DeclaredAccessibility
-                        is Accessibility.Public
-                            or Accessibility.Internal
+                    property.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal
+                    && _compilation.IsSymbolAccessibleWithin(property.GetMethod!, _type, _type)
+                    && property.Name is not ("By" or "KeyOf")
+                    && !EntityMembers.IsForbidden(property)
                 ),
         ];
     }
@@ -41,7 +41,9 @@ internal sealed class EntityReader
         var reader = new EntityReader(found);
         var entity = reader.Read();
         return new EntityReadResult(
-            reader._findings.Count == 0 ? entity : null,
+            reader._findings.TrueForAll(one => one.Descriptor == Rules.EntityNeedsContext)
+                ? entity
+                : null,
             new EquatableArray<Finding>([.. reader._findings])
         );
     }
@@ -62,10 +64,18 @@ internal sealed class EntityReader
         var json = default(EntityShape);
         if (context is null)
         {
-            json = new ShapeReader(_type, _properties).Read(out var why);
-            if (why is not null)
+            var shape = new ShapeReader(_type, _compilation);
+            json = shape.Read();
+            if (shape.Error is { } why)
             {
                 Report(Rules.BadEntity, why);
+            }
+            else
+            {
+                foreach (var warning in shape.Warnings.Distinct())
+                {
+                    Report(Rules.EntityNeedsContext, warning);
+                }
             }
         }
 
@@ -74,7 +84,9 @@ internal sealed class EntityReader
                 ? space.ToDisplayString()
                 : "",
             _type.IsRecord ? "record" : "class",
-            _type.Name,
+            SyntaxFacts.GetKeywordKind(_type.Name) == SyntaxKind.None
+                ? _type.Name
+                : $"@{_type.Name}",
             pattern,
             new EquatableArray<KeyPiece>([.. key]),
             new EquatableArray<EntityProperty>([
@@ -83,6 +95,7 @@ internal sealed class EntityReader
                     .Select(property => new EntityProperty(
                         property.Name,
                         Names.OfNullable(property.Type),
+                        Names.Of(property.Type),
                         indexed.Contains(property.Name)
                     )),
             ]),
@@ -98,6 +111,13 @@ internal sealed class EntityReader
         : _type.IsAbstract ? "it must not be abstract"
         : _type.IsFileLocal ? "it must not be local to a file"
         : !_syntax.Modifiers.Any(SyntaxKind.PartialKeyword) ? "it must be partial"
+        : _type.Name is "By" or "KeyOf" ? "its name is that of a generated member; rename it"
+        : _type
+            .GetMembers("By")
+            .Concat(_type.GetMembers("KeyOf").Where(one => one is not IMethodSymbol))
+            .FirstOrDefault()
+            is { } taken
+            ? $"the generator adds a member named '{taken.Name}'; rename yours"
         : null;
 
     private List<KeyPiece> ReadKey(string text, out string pattern)

@@ -4,83 +4,322 @@ using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading.Entities;
 
-/// <summary>Finds out how to create an entity from the values of its properties.</summary>
-internal sealed class ShapeReader(INamedTypeSymbol type, List<IPropertySymbol> properties)
+/// <summary>Describes an entity without a JSON context as calls of <c>EntityContract</c>.</summary>
+internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilation)
 {
     private const string Hint = "; set Json to a JSON context that contains the type";
 
-    /// <param name="why">
-    /// Reason why the type needs a JSON context. Null if it needs none.
-    /// </param>
-    public EntityShape? Read(out string? why)
+    // Instance | Public | NonPublic | DeclaredOnly
+    private const string Flags = "(global::System.Reflection.BindingFlags)54";
+
+    private static readonly string[] ContextAttributes =
+    [
+        "JsonConverter",
+        "JsonNumberHandling",
+        "JsonUnmappedMemberHandling",
+    ];
+
+    private readonly HashSet<INamedTypeSymbol> _classes = new(SymbolEqualityComparer.Default);
+    private readonly List<string> _converters = [];
+    private readonly List<string> _calls = [];
+
+    /// <summary>Reason why the type needs a JSON context. Null if it needs none.</summary>
+    public string? Error { get; private set; }
+
+    /// <summary>Members and attributes that have no effect without a JSON context.</summary>
+    public List<string> Warnings { get; } = [];
+
+    public EntityShape Read()
     {
-        why = null;
-        var constructor = type
-            .InstanceConstructors.Where(one =>
-                one.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal
-                && one.Parameters.All(parameter => PropertyOf(parameter) is not null)
-            )
-            .OrderByDescending(one => one.Parameters.Length)
-            .FirstOrDefault();
-        if (constructor is null)
+        ReadClass(entity);
+        return new EntityShape(new EquatableArray<string>([.. _converters.Distinct(), .. _calls]));
+    }
+
+    private void ReadClass(INamedTypeSymbol type)
+    {
+        if (!_classes.Add(type))
         {
-            why = "the type has no constructor whose parameters all match properties" + Hint;
+            return;
+        }
+
+        Warnings.AddRange(
+            ContextAttributes
+                .Where(name => type.Json(name) is not null)
+                .Select(name => $"[{name}] on '{type.Name}' has no effect")
+        );
+        var all = EntityMembers.Of(type);
+        var members = all.FindAll(IsVisible);
+        if (ConstructorOf(type, members) is not { } constructor)
+        {
+            Error ??=
+                $"'{type.Name}' has no constructor whose parameters all match properties{Hint}";
+            return;
+        }
+
+        var arguments = WriteCreation(type, constructor, members);
+        var fields = all.FindAll(member => member is IFieldSymbol && !IsVisible(member));
+        var names = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var member in members.Where(member => !IsIgnored(member)))
+        {
+            var name = MemberAttributes.NameOf(member);
+            if (!ReadMember(type, member, arguments.Contains(member), fields))
+            {
+                continue;
+            }
+
+            if (names.TryGetValue(name, out var other))
+            {
+                Error ??=
+                    $"'{other}' and '{member.Name}' have the same name in JSON; rename one, or add "
+                    + "[JsonPropertyName]";
+            }
+
+            names[name] = member.Name;
+        }
+
+        foreach (var attribute in type.GetAttributes())
+        {
+            if (
+                attribute.Is("System.Text.Json.Serialization.JsonDerivedTypeAttribute")
+                && attribute.ConstructorArguments is [{ Value: INamedTypeSymbol derived }, ..]
+            )
+            {
+                ReadClass(derived);
+            }
+        }
+    }
+
+    private IMethodSymbol? ConstructorOf(INamedTypeSymbol type, List<ISymbol> members) =>
+        type
+            .InstanceConstructors.Where(one =>
+                !type.IsAbstract
+                && IsAccessible(one)
+                && !EntityMembers.IsForbidden(one)
+                && one.Parameters.All(parameter => MemberOf(parameter, members) is not null)
+            )
+            .OrderByDescending(one => one.Json("JsonConstructor") is not null)
+            .ThenByDescending(one =>
+                one.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal
+            )
+            .ThenByDescending(one => one.Parameters.Length)
+            .FirstOrDefault();
+
+    /// <summary>Returns the members that are set when an instance is created.</summary>
+    private List<ISymbol> WriteCreation(
+        INamedTypeSymbol type,
+        IMethodSymbol constructor,
+        List<ISymbol> members
+    )
+    {
+        var arguments = new List<ISymbol>();
+        var calls = new List<string>();
+        var values = string.Join(
+            ", ",
+            constructor.Parameters.Select(one => ValueOf(MemberOf(one, members)!, DefaultOf(one)))
+        );
+        var setsRequired =
+            constructor.Find("System.Diagnostics.CodeAnalysis.SetsRequiredMembersAttribute")
+            is not null;
+        var required = string.Join(
+            ", ",
+            members
+                .Where(one =>
+                    !setsRequired
+                    && one
+                        is IPropertySymbol { IsRequired: true }
+                            or IFieldSymbol { IsRequired: true }
+                )
+                .Select(one => $"@{one.Name} = {ValueOf(one, "default!")}")
+        );
+        var initializer = required.Length == 0 ? "" : $" {{ {required} }}";
+        var name = Names.Of(type);
+        _calls.Add($".Class<{name}>(static values => new {name}({values}){initializer})");
+        _calls.AddRange(calls);
+        return arguments;
+
+        string ValueOf(ISymbol member, string missing)
+        {
+            var valueType = Names.OfNullable(EntityMembers.TypeOf(member));
+            if (IsIgnored(member))
+            {
+                return $"({valueType})({missing})";
+            }
+
+            if (!arguments.Contains(member))
+            {
+                arguments.Add(member);
+                calls.Add($".Argument<{valueType}>({Names.Literal(member.Name)}, {missing})");
+            }
+
+            return $"({valueType})values[{arguments.IndexOf(member)}]!";
+        }
+    }
+
+    /// <summary>Returns whether the JSON contains the member.</summary>
+    private bool ReadMember(
+        INamedTypeSymbol type,
+        ISymbol member,
+        bool isArgument,
+        List<ISymbol> fields
+    )
+    {
+        var valueType = EntityMembers.TypeOf(member);
+        var property = member as IPropertySymbol;
+        var setter = EntityMembers.SetterOf(property);
+        var hasState =
+            isArgument
+            || property is null
+            || setter is not null
+            || EntityMembers.IsAutomatic(property);
+        var converters = SimpleTypes.Converters(valueType, ConverterOf);
+        var owner = Names.Of(member.ContainingType);
+        var isInherited = !SymbolEqualityComparer.Default.Equals(member.ContainingType, type);
+        var access = $"{(isInherited ? $"(({owner})entity)" : "entity")}.@{member.Name}";
+        var canGet =
+            IsAccessible(property?.GetMethod ?? member) && !EntityMembers.IsForbidden(member);
+        var name = Names.Literal(member.Name);
+        var unstored = $".Unstored<{Names.Of(type)}>({name}, static entity => {access})";
+        if (!hasState)
+        {
+            var isComparable =
+                converters is not null
+                || valueType.AllInterfaces.Any(one =>
+                    one.SpecialType == SpecialType.System_Collections_IEnumerable
+                );
+            if (canGet && isComparable && EntityMembers.UsesField(property!, fields))
+            {
+                _calls.Add(unstored);
+            }
+
+            if (
+                converters is null
+                || (member.Json("JsonInclude") ?? member.Json("JsonPropertyName")) is null
+            )
+            {
+                return false;
+            }
+        }
+
+        if (converters is null)
+        {
+            var why = $"'{member.Name}' has the type '{Names.Short(valueType)}'";
+            if (isArgument || (setter is not null && !isInherited))
+            {
+                Error ??= why + Hint;
+            }
+            else if (
+                canGet && valueType.TypeKind is not (TypeKind.Pointer or TypeKind.FunctionPointer)
+            )
+            {
+                Warnings.Add(why + " and is not stored");
+                _calls.Add(unstored);
+            }
+
+            return false;
+        }
+
+        var canSet =
+            !EntityMembers.IsForbidden(member)
+            && (
+                member is IFieldSymbol field
+                    ? !field.IsReadOnly && IsAccessible(field)
+                    : setter is { IsInitOnly: false } && IsAccessible(setter)
+            );
+
+        // System.Text.Json never calls the setter of an argument, but [JsonRequired] needs one.
+        var set =
+            isArgument ? "static (_, _) => { }"
+            : canSet ? $"static (entity, value) => {access} = value"
+            : "null";
+        var target =
+            canGet && (set != "null" || !hasState) ? "null"
+            : property is null ? $"typeof({owner}).GetField({name}, {Flags})"
+            : setter is null && hasState && !isArgument
+                ? $"typeof({owner}).GetField(\"<{member.Name}>k__BackingField\", {Flags})"
+            : $"typeof({Names.Of((setter ?? member).ContainingType)}).GetProperty({name}, {Flags})";
+        _converters.Add(converters);
+        _calls.Add(
+            $".Member<{Names.Of(type)}, {Names.OfNullable(valueType)}>({name}, "
+                + $"{(canGet ? $"static entity => {access}" : "null")}, {set}, {target}, "
+                + $"{MemberAttributes.Configure(member, ConverterOf)})"
+        );
+        return true;
+    }
+
+    /// <summary>Returns code that creates the converter of a member or an enum, or null.</summary>
+    private string? ConverterOf(ISymbol symbol, ITypeSymbol value)
+    {
+        var attribute = symbol
+            .GetAttributes()
+            .FirstOrDefault(one =>
+                one.AttributeClass?.Name == "JsonConverterAttribute"
+                || one.AttributeClass?.BaseType?.Name == "JsonConverterAttribute"
+            );
+        if (attribute is null)
+        {
             return null;
         }
 
-        var arguments = constructor.Parameters.Select(one => PropertyOf(one)!).ToList();
-        var others = properties
-            .Where(one => one.SetMethod is not null && !arguments.Contains(one))
-            .ToList();
-        var values = new List<JsonValue>();
-        foreach (var property in arguments.Concat(others))
+        if (
+            attribute.AttributeClass!.Name != "JsonConverterAttribute"
+            || attribute.ConstructorArguments is not [{ Value: INamedTypeSymbol converter }]
+            || !converter.InstanceConstructors.Any(one =>
+                one.Parameters.IsEmpty && IsAccessible(one)
+            )
+        )
         {
-            var hasAttribute = property
-                .GetAttributes()
-                .Any(one =>
-                    one.AttributeClass?.ContainingNamespace.ToDisplayString()
-                    == "System.Text.Json.Serialization"
-                );
-            if (hasAttribute || SimpleTypes.Converters(property.Type) is not { } converters)
-            {
-                why =
-                    (
-                        hasAttribute
-                            ? $"'{property.Name}' has a System.Text.Json attribute"
-                            : $"'{property.Name}' has the type '{Names.Short(property.Type)}'"
-                    ) + Hint;
-                return null;
-            }
-
-            var parameter = constructor.Parameters.ElementAtOrDefault(values.Count);
-            values.Add(
-                new JsonValue(
-                    property.Name,
-                    Names.OfNullable(property.Type),
-                    converters,
-                    DefaultValueOf(property, parameter)
-                )
-            );
+            Warnings.Add($"the converter of '{symbol.Name}' cannot be created and has no effect");
+            return null;
         }
 
-        return new EntityShape(new EquatableArray<JsonValue>([.. values]), arguments.Count);
+        // Only the generic form of this converter works in native programs.
+        var name = Names.Of(converter);
+        return name == "global::System.Text.Json.Serialization.JsonStringEnumConverter"
+            ? $"new {name}<{Names.Of(value)}>()"
+            : $"new {name}()";
     }
 
-    private IPropertySymbol? PropertyOf(IParameterSymbol parameter) =>
-        properties.Find(property =>
-            string.Equals(property.Name, parameter.Name, StringComparison.OrdinalIgnoreCase)
-            && SymbolEqualityComparer.Default.Equals(property.Type, parameter.Type)
+    private bool IsAccessible(ISymbol symbol) =>
+        compilation.IsSymbolAccessibleWithin(symbol, entity)
+        && (
+            symbol.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal
+            || SymbolEqualityComparer.Default.Equals(symbol.ContainingType, entity)
         );
 
-    private static string DefaultValueOf(IPropertySymbol property, IParameterSymbol? parameter)
+    private bool IsVisible(ISymbol member) =>
+        member.DeclaredAccessibility == Accessibility.Public
+        || (
+            member is IPropertySymbol { DeclaredAccessibility: Accessibility.Internal }
+            && IsAccessible(member)
+        )
+        || member.Json("JsonInclude") is not null;
+
+    private static bool IsIgnored(ISymbol member) =>
+        MemberAttributes.IgnoreConditionOf(member) == "Always";
+
+    private static ISymbol? MemberOf(IParameterSymbol parameter, List<ISymbol> members) =>
+        members.Find(member =>
+            parameter.RefKind is RefKind.None or RefKind.In
+            && string.Equals(member.Name, parameter.Name, StringComparison.OrdinalIgnoreCase)
+            && SymbolEqualityComparer.Default.Equals(EntityMembers.TypeOf(member), parameter.Type)
+        );
+
+    private static string DefaultOf(IParameterSymbol parameter)
     {
         if (parameter is not { HasExplicitDefaultValue: true, ExplicitDefaultValue: { } value })
         {
             return "default!";
         }
 
-        var literal = SymbolDisplay.FormatPrimitive(value, quoteStrings: true, false);
-        return $"({Names.OfNullable(property.Type)})({literal}{SuffixOf(value)})";
+        var literal = value switch
+        {
+            double.NaN or float.NaN => "double.NaN",
+            double.PositiveInfinity or float.PositiveInfinity => "double.PositiveInfinity",
+            double.NegativeInfinity or float.NegativeInfinity => "double.NegativeInfinity",
+            DateTime time => $"new global::System.DateTime({time.Ticks})",
+            _ => SymbolDisplay.FormatPrimitive(value, quoteStrings: true, false) + SuffixOf(value),
+        };
+        return $"({Names.OfNullable(parameter.Type)})({literal})";
     }
 
     private static string SuffixOf(object value) =>

@@ -8,6 +8,8 @@ namespace Waverless.Generators.Reading.Entities;
 /// </summary>
 internal static class SimpleTypes
 {
+    public const string Contract = "global::Waverless.Entities.Json.EntityContract";
+
     private const string Services =
         "global::System.Text.Json.Serialization.Metadata.JsonMetadataServices";
 
@@ -26,7 +28,7 @@ internal static class SimpleTypes
 
     /// <summary>Returns whether values of a type can be parts of a key.</summary>
     public static bool CanBeKey(ITypeSymbol type) =>
-        type.NullableAnnotation != NullableAnnotation.Annotated
+        (type.IsValueType || type.NullableAnnotation != NullableAnnotation.Annotated)
         && (
             type.SpecialType is SpecialType.System_String
             || type.SpecialType is >= SpecialType.System_SByte and <= SpecialType.System_UInt64
@@ -36,7 +38,12 @@ internal static class SimpleTypes
     /// <summary>
     /// Returns the calls that add the JSON converters of a type. Null if the type is complex.
     /// </summary>
-    public static string? Converters(ITypeSymbol type)
+    /// <param name="type">The type.</param>
+    /// <param name="converterOf">Returns code that creates the converter of an enum, or null.</param>
+    public static string? Converters(
+        ITypeSymbol type,
+        Func<ISymbol, ITypeSymbol, string?> converterOf
+    )
     {
         var value = WithoutNull(type);
         if (NameOf(value) is not { } name)
@@ -46,9 +53,10 @@ internal static class SimpleTypes
 
         var valueName = Names.Of(value);
         var converter =
-            value.TypeKind == TypeKind.Enum
-                ? $"{Services}.GetEnumConverter<{valueName}>(options)"
-                : $"{Services}.{name}Converter";
+            value.TypeKind != TypeKind.Enum ? $"{Services}.{name}Converter"
+            : converterOf(value, value) is { } declared
+                ? $"{Contract}.EnumConverter<{valueName}>({declared}, options)"
+            : $"{Services}.GetEnumConverter<{valueName}>(options)";
         var added = $".Type<{valueName}>(static options => {converter})";
         return SymbolEqualityComparer.Default.Equals(value, type)
             ? added
@@ -56,7 +64,7 @@ internal static class SimpleTypes
                 + $"static options => {Services}.GetNullableConverter<{valueName}>(options))";
     }
 
-    private static ITypeSymbol WithoutNull(ITypeSymbol type) =>
+    public static ITypeSymbol WithoutNull(ITypeSymbol type) =>
         type
             is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T } of
             ? of.TypeArguments[0]

@@ -10,7 +10,8 @@ internal static class ValueHistory
 {
     /// <summary>
     /// Rewrites the change log records that contain values of a key, and adds them to a batch. The
-    /// rewritten records omit the values but still show when the key was written.
+    /// rewritten records omit the values but still show when the key was written. They omit the
+    /// key's index entries entirely, because the keys of those entries contain indexed values.
     /// </summary>
     public static void Remove(
         IKeyspaceView keyspace,
@@ -47,7 +48,13 @@ internal static class ValueHistory
         changed.Begin(changes.StoreTimeMs);
         while (changes.MoveNext())
         {
-            var isForgotten = changes.HasValue && MatchesKey(changes.Key, key);
+            if (IndexKeys.IsEntryOf(changes.Key, key))
+            {
+                isFound = true;
+                continue;
+            }
+
+            var isForgotten = changes.HasValue && changes.Key.SequenceEqual(key);
             isFound |= isForgotten;
             if (changes.Kind == KvChangeKind.Delete)
             {
@@ -74,11 +81,4 @@ internal static class ValueHistory
 
         return isFound;
     }
-
-    /// <summary>
-    /// Returns whether a changed key is the given key or one of its index entries. Index entries
-    /// count because, in older log records, they can contain a copy of the key's value.
-    /// </summary>
-    private static bool MatchesKey(ReadOnlySpan<byte> changed, ReadOnlySpan<byte> key) =>
-        changed.SequenceEqual(key) || (IndexKeys.Contains(changed) && changed.EndsWith(key));
 }

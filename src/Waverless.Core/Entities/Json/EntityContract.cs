@@ -1,0 +1,266 @@
+using System.Collections;
+using System.ComponentModel;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.Entities.Json;
+
+/// <summary>
+/// Creates the System.Text.Json contract of an entity that has no JSON context, and of its subtypes.
+/// Generated code needs this class, because the System.Text.Json source generator cannot process the
+/// output of another generator.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class EntityContract : IJsonTypeInfoResolver
+{
+    private readonly Dictionary<Type, Func<JsonSerializerOptions, JsonTypeInfo>> _types = [];
+    private readonly List<(Type Owner, string Name, Func<object, object?> Get)> _unstored = [];
+    private List<Func<JsonSerializerOptions, JsonPropertyInfo>> _members = [];
+    private List<JsonParameterInfoValues> _arguments = [];
+
+    /// <summary>Whether a type has members with state that the JSON does not contain.</summary>
+    internal bool HasUnstoredMembers => _unstored.Count > 0;
+
+    /// <summary>Returns the converter that an attribute names, for a type.</summary>
+    /// <typeparam name="TValue">The type.</typeparam>
+    /// <param name="converter">A converter or a converter factory.</param>
+    /// <param name="options">Options of the contract.</param>
+    public static JsonConverter Converter<TValue>(
+        JsonConverter converter,
+        JsonSerializerOptions options
+    ) =>
+        converter is JsonConverterFactory factory
+            ? factory.CreateConverter(typeof(TValue), options)!
+            : converter;
+
+    /// <summary>Returns the converter that an attribute names, for a nullable value type.</summary>
+    /// <typeparam name="TValue">The underlying type.</typeparam>
+    /// <param name="converter">A converter or a converter factory.</param>
+    /// <param name="options">Options of the contract.</param>
+    public static JsonConverter NullableConverter<TValue>(
+        JsonConverter converter,
+        JsonSerializerOptions options
+    )
+        where TValue : struct
+    {
+        ArgumentNullException.ThrowIfNull(converter);
+        return converter.CanConvert(typeof(TValue?))
+            ? Converter<TValue?>(converter, options)
+            : JsonMetadataServices.GetNullableConverter(
+                JsonMetadataServices.CreateValueInfo<TValue>(
+                    options,
+                    Converter<TValue>(converter, options)
+                )
+            );
+    }
+
+    /// <summary>
+    /// Returns the converter that an attribute on an enum names. The result also reads the numbers in
+    /// entities that were stored without the converter.
+    /// </summary>
+    /// <typeparam name="TEnum">The enum.</typeparam>
+    /// <param name="converter">A converter or a converter factory.</param>
+    /// <param name="options">Options of the contract.</param>
+    public static JsonConverter EnumConverter<TEnum>(
+        JsonConverter converter,
+        JsonSerializerOptions options
+    )
+        where TEnum : struct, Enum =>
+        new EnumOrNumber<TEnum>(
+            (JsonConverter<TEnum>)Converter<TEnum>(converter, options),
+            JsonMetadataServices.GetEnumConverter<TEnum>(options)
+        );
+
+    /// <summary>Adds the type of a member, or a type that its converter uses.</summary>
+    /// <typeparam name="TValue">The type.</typeparam>
+    /// <param name="converter">Returns the converter for the type.</param>
+    public EntityContract Type<TValue>(Func<JsonSerializerOptions, JsonConverter> converter)
+    {
+        _types[typeof(TValue)] = options =>
+            JsonMetadataServices.CreateValueInfo<TValue>(options, converter(options));
+        return this;
+    }
+
+    /// <summary>Adds a class. The arguments and members that follow belong to this class.</summary>
+    /// <typeparam name="TClass">The entity type or one of its subtypes.</typeparam>
+    /// <param name="create">Creates an instance from the arguments.</param>
+    public EntityContract Class<TClass>(Func<object?[], TClass> create)
+        where TClass : class
+    {
+        var members = _members = [];
+        var arguments = _arguments = [];
+        _types[typeof(TClass)] = options =>
+            JsonMetadataServices.CreateObjectInfo(
+                options,
+                new JsonObjectInfoValues<TClass>
+                {
+                    ObjectCreator = arguments.Count == 0 ? () => create([]) : null,
+                    ObjectWithParameterizedConstructorCreator =
+                        arguments.Count == 0 ? null : create,
+                    PropertyMetadataInitializer = _ => [.. members.Select(one => one(options))],
+                    ConstructorParameterMetadataInitializer = () => [.. arguments],
+                }
+            );
+        return this;
+    }
+
+    /// <summary>Adds the next argument that is needed to create an instance.</summary>
+    /// <typeparam name="TValue">Type of the argument.</typeparam>
+    /// <param name="member">Name of the member that holds the value.</param>
+    /// <param name="missing">Value if the JSON does not contain the member.</param>
+    public EntityContract Argument<TValue>(string member, TValue missing)
+    {
+        _arguments.Add(
+            new JsonParameterInfoValues
+            {
+                Name = member,
+                ParameterType = typeof(TValue),
+                Position = _arguments.Count,
+                HasDefaultValue = true,
+                DefaultValue = missing,
+                IsNullable = true,
+            }
+        );
+        return this;
+    }
+
+    /// <summary>Adds a stored property or field. The member's type must also be added.</summary>
+    /// <typeparam name="TClass">The class that was added last.</typeparam>
+    /// <typeparam name="TValue">Type of the member.</typeparam>
+    /// <param name="name">Name of the member.</param>
+    /// <param name="get">Returns the value. Null to read <paramref name="target"/>.</param>
+    /// <param name="set">Sets the value. Null to write <paramref name="target"/>, if there is one.</param>
+    /// <param name="target">Property or field that C# code cannot access. Null if none is needed.</param>
+    /// <param name="configure">Applies the member's attributes. Null if there are none.</param>
+    public EntityContract Member<TClass, TValue>(
+        string name,
+        Func<TClass, TValue>? get,
+        Action<TClass, TValue>? set,
+        MemberInfo? target,
+        Action<JsonPropertyInfo>? configure
+    )
+        where TClass : class
+    {
+        get ??= target is FieldInfo source
+            ? owner => (TValue)source.GetValue(owner)!
+            : ((PropertyInfo)target!).GetMethod!.CreateDelegate<Func<TClass, TValue>>();
+        set ??= target switch
+        {
+            FieldInfo field => (owner, value) => field.SetValue(owner, value),
+            PropertyInfo { SetMethod: { } setter } => setter.CreateDelegate<
+                Action<TClass, TValue>
+            >(),
+            _ => null,
+        };
+        _members.Add(options =>
+        {
+            var info = JsonMetadataServices.CreatePropertyInfo(
+                options,
+                new JsonPropertyInfoValues<TValue>
+                {
+                    IsProperty = true,
+                    IsPublic = true,
+                    DeclaringType = typeof(TClass),
+                    PropertyName = name,
+                    Getter = owner => get((TClass)owner),
+                    Setter = set is null ? null : (owner, value) => set((TClass)owner, value!),
+                }
+            );
+            configure?.Invoke(info);
+            return info;
+        });
+        return this;
+    }
+
+    /// <summary>
+    /// Adds a member that cannot be stored. An entity is rejected if the member would have another
+    /// value after reading the entity.
+    /// </summary>
+    /// <typeparam name="TClass">The class that was added last.</typeparam>
+    /// <param name="name">Name of the member.</param>
+    /// <param name="get">Returns the value.</param>
+    public EntityContract Unstored<TClass>(string name, Func<TClass, object?> get)
+        where TClass : class
+    {
+        _unstored.Add((typeof(TClass), name, owner => get((TClass)owner)));
+        return this;
+    }
+
+    /// <summary>Creates the contract, with the web defaults.</summary>
+    /// <typeparam name="T">Type of the entity.</typeparam>
+    public JsonTypeInfo<T> Build<T>()
+    {
+        var options = new JsonSerializerOptions(JsonSerializerDefaults.Web)
+        {
+            TypeInfoResolver = this,
+        };
+        options.MakeReadOnly();
+        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+    }
+
+    /// <inheritdoc/>
+    public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options)
+    {
+        var info = _types.GetValueOrDefault(type)?.Invoke(options);
+        info?.OriginatingResolver = this;
+        return info;
+    }
+
+    /// <summary>
+    /// Returns the name of a member that differs between an entity and its restored copy. Null if
+    /// there is none.
+    /// </summary>
+    internal string? FindLostMember(object entity, object copy)
+    {
+        foreach (var (owner, name, get) in _unstored)
+        {
+            if (owner == entity.GetType() && !AreEqual(get(entity), get(copy)))
+            {
+                return name;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool AreEqual(object? left, object? right) =>
+        Equals(left, right)
+        || (
+            left is IEnumerable first and not string
+            && right is IEnumerable second
+            && first.Cast<object?>().SequenceEqual(second.Cast<object?>())
+        );
+
+    private sealed class EnumOrNumber<TEnum>(
+        JsonConverter<TEnum> declared,
+        JsonConverter<TEnum> number
+    ) : JsonConverter<TEnum>
+        where TEnum : struct, Enum
+    {
+        public override TEnum Read(
+            ref Utf8JsonReader reader,
+            Type typeToConvert,
+            JsonSerializerOptions options
+        )
+        {
+            var isNumber = reader.TokenType == JsonTokenType.Number;
+            try
+            {
+                return declared.Read(ref reader, typeToConvert, options);
+            }
+            catch (Exception failure)
+                when (isNumber && failure is JsonException or InvalidOperationException)
+            {
+                return number.Read(ref reader, typeToConvert, options);
+            }
+        }
+
+        public override void Write(
+            Utf8JsonWriter writer,
+            TEnum value,
+            JsonSerializerOptions options
+        ) => declared.Write(writer, value, options);
+    }
+}

@@ -1,0 +1,115 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.Entities.Json;
+
+/// <summary>
+/// Gives <c>init</c> properties that the JSON lacks the values of their initializers. The code of a
+/// JSON context overwrites these values with zero or null.
+/// </summary>
+internal sealed class InitDefaults
+{
+    private readonly JsonTypeInfo _json;
+    private readonly ConstructorInfo _constructor;
+    private readonly JsonPropertyInfo[] _properties;
+    private JsonPropertyInfo[]? _initialized;
+
+    private InitDefaults(
+        JsonTypeInfo json,
+        ConstructorInfo constructor,
+        JsonPropertyInfo[] properties
+    ) => (_json, _constructor, _properties) = (json, constructor, properties);
+
+    /// <summary>Returns null if the type has no such properties.</summary>
+    public static InitDefaults? Of(JsonTypeInfo json)
+    {
+        // If the contract omits default values, an absent property has that default value.
+        var properties = json
+            .Properties.Where(property =>
+                property
+                    is {
+                        AssociatedParameter.IsMemberInitializer: true,
+                        IsRequired: false,
+                        IsExtensionData: false,
+                        ShouldSerialize: null,
+                        Get: not null,
+                        AttributeProvider: PropertyInfo,
+                    }
+            )
+            .ToArray();
+        return
+            properties.Length > 0
+            && json.Options.DefaultIgnoreCondition == JsonIgnoreCondition.Never
+            && json.ConstructorAttributeProvider is ConstructorInfo constructor
+            ? new InitDefaults(json, constructor, properties)
+            : null;
+    }
+
+    public void Apply(object entity, ReadOnlySpan<byte> json)
+    {
+        if (_initialized is null)
+        {
+            var sample = Create(entity);
+            _initialized = Array.FindAll(_properties, one => !IsZero(one, sample));
+        }
+
+        var fresh = default(object);
+        foreach (var property in _initialized)
+        {
+            if (IsZero(property, entity) && !Contains(json, property.Name))
+            {
+                fresh ??= Create(entity);
+                ((PropertyInfo)property.AttributeProvider!).SetValue(entity, property.Get!(fresh));
+            }
+        }
+    }
+
+    private static bool IsZero(JsonPropertyInfo property, object owner) =>
+        property.Get!(owner) is not { } value
+        || (
+            property.PropertyType.IsValueType
+            && Nullable.GetUnderlyingType(property.PropertyType) is null
+            && value.Equals(ZeroOf(value))
+        );
+
+    [System.Diagnostics.CodeAnalysis.UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2072",
+        Justification = "A boxed value of the type exists, and no constructor runs."
+    )]
+    private static object ZeroOf(object value) =>
+        System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(value.GetType());
+
+    private static bool Contains(ReadOnlySpan<byte> json, string name)
+    {
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (string.Equals(reader.GetString(), name, StringComparison.OrdinalIgnoreCase))
+            {
+                return true;
+            }
+
+            reader.Skip();
+        }
+
+        return false;
+    }
+
+    private object Create(object entity)
+    {
+        var arguments = new object?[_constructor.GetParameters().Length];
+        foreach (var property in _json.Properties)
+        {
+            if (property.AssociatedParameter is { IsMemberInitializer: false } parameter)
+            {
+                arguments[parameter.Position] = property.Get?.Invoke(entity);
+            }
+        }
+
+        return _constructor.Invoke(arguments);
+    }
+}
