@@ -74,6 +74,12 @@ public sealed class EntityTests
             { "WVL018", "partial record A(double Id);", "contains 'Id' of type 'double'" },
             { "WVL018", "partial record A(string? Id);", "contains 'Id' of type 'string?'" },
             { "WVL019", "[Index(\"B\")] partial record A(int Id);", "'B', which is not a" },
+            {
+                "WVL019",
+                "partial record A([property: Index(IgnoreCase = true)] int Id);",
+                "sets IgnoreCase"
+            },
+            { "WVL040", "partial record A(int Id) { public int[]? X; }", "is not stored" },
             { "WVL019", "[Index] partial record A(int Id);", "must name properties" },
             {
                 "WVL019",
@@ -84,7 +90,7 @@ public sealed class EntityTests
 
     [Theory]
     [MemberData(nameof(Declarations))]
-    public void A_wrong_declaration_is_an_error(string id, string declaration, string reason)
+    public void A_wrong_declaration_is_reported(string id, string declaration, string reason)
     {
         var compiled = Compiled.Of($"{Usings}[Entity(\"a_{{Id}}\")] {declaration}");
 

@@ -18,6 +18,9 @@ public abstract class EntityField<T>
     /// <summary>Name of the property.</summary>
     public string Name { get; }
 
+    /// <summary>Whether comparisons ignore the case of letters.</summary>
+    public bool IgnoresCase { get; init; }
+
     /// <summary>Returns the name of the property.</summary>
     public override string ToString() => Name;
 }
@@ -118,7 +121,15 @@ public sealed class EntityField<T, TValue>(string name) : EntityField<T>(name)
         }
 
         var encoded = new KeyBuffer();
-        IndexValue.Write(encoded, value);
+        if (field.IgnoresCase && value is string text)
+        {
+            IndexValue.Write(encoded, text.ToUpperInvariant());
+        }
+        else
+        {
+            IndexValue.Write(encoded, value);
+        }
+
         return new EntityFilter<T>(field.Name, comparison, encoded.Written.ToArray());
     }
 }

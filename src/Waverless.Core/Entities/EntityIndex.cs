@@ -28,7 +28,9 @@ public sealed class EntityIndex<T>
 
     /// <summary>Creates an index that detects changes of the types of its properties.</summary>
     /// <param name="properties">Names of the properties in the order of the index.</param>
-    /// <param name="types">Types of the properties.</param>
+    /// <param name="types">
+    /// Types of the properties. <see cref="StringComparer"/> for text that ignores case.
+    /// </param>
     /// <param name="values">Appends the values of the properties to a key.</param>
     public EntityIndex(string[] properties, Type[] types, Action<T, EntityKeyWriter> values)
     {
@@ -36,6 +38,11 @@ public sealed class EntityIndex<T>
         _types = types;
         _values = values;
     }
+
+    /// <summary>Whether a write fails if another entity has the same values.</summary>
+    public bool IsUnique { get; init; }
+
+    internal int PrefixLength => PrefixBytes.Length;
 
     internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types);
 

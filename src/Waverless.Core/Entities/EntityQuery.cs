@@ -1,8 +1,10 @@
+using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Concurrency;
 using Waverless.Entities.Queries;
 using Waverless.Entities.Storing;
+using Waverless.Kv;
 
 namespace Waverless.Entities;
 
@@ -103,6 +105,46 @@ public sealed class EntityQuery<T>
         }
 
         return new EntityPage<T>(items, HasMore: false);
+    }
+
+    /// <summary>
+    /// Reads the page that follows a cursor. Later pages take no longer than the first, and changes of
+    /// other entities do not shift them.
+    /// </summary>
+    /// <param name="cursor">
+    /// <see cref="EntitySlice{T}.Next"/> of the previous page. Null or empty for the first page.
+    /// </param>
+    /// <param name="size">Number of entities per page, from 1 to 1,000.</param>
+    /// <exception cref="ArgumentException">The cursor does not belong to this query.</exception>
+    /// <exception cref="InvalidOperationException">No index serves the query.</exception>
+    public async ValueTask<EntitySlice<T>> PageAfterAsync(string? cursor, int size)
+    {
+        CallerContext.Leave();
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, 1_000);
+        var plan = QueryPlan<T>.Create(_filters, _order, _isDescending);
+        var scan = new EntityScan<T>(
+            _store,
+            string.IsNullOrEmpty(cursor) ? plan : plan.After(cursor),
+            size + 1
+        );
+        var items = new List<T>(size);
+        var last = default(KvKey);
+        while (await scan.ReadAsync() is { } entries)
+        {
+            foreach (var entry in entries)
+            {
+                if (items.Count == size)
+                {
+                    return new EntitySlice<T>(items, Base64Url.EncodeToString(last.Span));
+                }
+
+                items.Add(T.Entity.Decode(entry));
+                last = entry.Key;
+            }
+        }
+
+        return new EntitySlice<T>(items, Next: null);
     }
 
     /// <summary>Reads the first entity. Null if there is none.</summary>

@@ -40,6 +40,7 @@ public sealed class EntityType<T>
         var area = IndexKeys.Prefix + pattern.Replace("{}", "*", StringComparison.Ordinal) + "/";
         IndexPattern = KeyPattern.Parse(area + "{*}");
         IndexRange = KvRange.Prefix(area);
+        GuardPrefix = area + ".unique/";
         StateKey = area + ".ready";
         BuildKey = area + ".build";
         foreach (var index in indexes)
@@ -61,6 +62,9 @@ public sealed class EntityType<T>
 
     /// <summary>Range of all keys that the indexes use, including removed indexes.</summary>
     internal KvRange IndexRange { get; }
+
+    /// <summary>Prefix of the keys that <see cref="UniqueCheck"/> writes.</summary>
+    internal string GuardPrefix { get; }
 
     /// <summary>Key of the <see cref="IndexState"/>.</summary>
     internal KvKey StateKey { get; }

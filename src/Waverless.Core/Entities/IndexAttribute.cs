@@ -19,4 +19,17 @@ public sealed class IndexAttribute(params string[] properties) : Attribute
 {
     /// <summary>Names of the properties in the order of the index.</summary>
     public ImmutableArray<string> Properties { get; } = [.. properties];
+
+    /// <summary>
+    /// Whether a write fails if another entity has the same values. Entities with a null value are exempt.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool IsUnique { get; set; }
+
+    /// <summary>
+    /// Whether all indexes that contain this text property ignore the case of its letters. Valid only on
+    /// a property.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool IgnoreCase { get; set; }
 }

@@ -11,6 +11,7 @@ namespace Waverless.Generators.Models;
 /// <param name="Key">Literals and properties of the key, in order.</param>
 /// <param name="Properties">Properties that can be indexed.</param>
 /// <param name="Indexes">Names of the properties of each index, separated by commas.</param>
+/// <param name="Unique">Positions of the unique indexes.</param>
 /// <param name="JsonContext">Full name of the JSON context. Null if there is none.</param>
 /// <param name="Json">How to read and write the type as JSON. Null if there is a context.</param>
 internal sealed record EntityModel(
@@ -21,6 +22,7 @@ internal sealed record EntityModel(
     EquatableArray<KeyPiece> Key,
     EquatableArray<EntityProperty> Properties,
     EquatableArray<string> Indexes,
+    EquatableArray<int> Unique,
     string? JsonContext,
     EntityShape? Json
 )
@@ -39,7 +41,14 @@ internal sealed record KeyPiece(string Text, string? Type);
 /// <param name="Type">Type of the property, as C# code.</param>
 /// <param name="RuntimeType">Type of the property for <c>typeof</c>.</param>
 /// <param name="IsIndexed">Whether an index contains the property.</param>
-internal sealed record EntityProperty(string Name, string Type, string RuntimeType, bool IsIndexed);
+/// <param name="IgnoresCase">Whether the indexes contain the text in upper case.</param>
+internal sealed record EntityProperty(
+    string Name,
+    string Type,
+    string RuntimeType,
+    bool IsIndexed,
+    bool IgnoresCase
+);
 
 /// <summary>Describes the JSON of an entity that has no JSON context.</summary>
 /// <param name="Calls">Calls of <c>EntityContract</c>, as C# code.</param>

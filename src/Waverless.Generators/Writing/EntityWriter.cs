@@ -59,17 +59,25 @@ internal static class EntityWriter
             );
         }
 
-        foreach (var index in entity.Indexes.Select(index => index.Split(',')))
+        foreach (var (index, at) in entity.Indexes.Select((index, at) => (index.Split(','), at)))
         {
             var names = string.Join(", ", index.Select(Names.Literal));
-            var values = string.Concat(index.Select(name => $".Value(entity.@{name})"));
-            var types = index.Select(name =>
-                $"typeof({entity.Properties.First(one => one.Name == name).RuntimeType})"
+            var properties = index
+                .Select(name => entity.Properties.First(one => one.Name == name))
+                .ToList();
+            var values = string.Concat(
+                properties.Select(one =>
+                    $".Value(entity.@{one.Name}{(one.IgnoresCase ? "?.ToUpperInvariant()" : "")})"
+                )
             );
+            var types = properties.Select(one =>
+                $"typeof({(one.IgnoresCase ? "global::System.StringComparer" : one.RuntimeType)})"
+            );
+            var unique = entity.Unique.Contains(at) ? " { IsUnique = true }" : "";
             code.Line($", new {Namespace}.EntityIndex<{entity.Type}>(")
                 .Line($"    new string[] {{ {names} }},")
                 .Line($"    new global::System.Type[] {{ {string.Join(", ", types)} }},")
-                .Line($"    static (entity, key) => key{values})");
+                .Line($"    static (entity, key) => key{values}){unique}");
         }
 
         code.Indent(-1).Line(");");
@@ -121,7 +129,8 @@ internal static class EntityWriter
             code.Line($"/// <summary>The property {property.Name}.</summary>")
                 .Line(
                     $"public static {type} @{property.Name} {{ get; }} = "
-                        + $"new({Names.Literal(property.Name)});"
+                        + $"new({Names.Literal(property.Name)})"
+                        + (property.IgnoresCase ? " { IgnoresCase = true };" : ";")
                 );
         }
 

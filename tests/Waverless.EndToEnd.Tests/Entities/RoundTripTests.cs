@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Waverless.EndToEnd.Guides;
@@ -111,6 +112,16 @@ public sealed class RoundTripTests : IAsyncLifetime
 
         Assert.Equal((true, "tour 1"), (earlier!.IsOpen, earlier.Label));
         Assert.Equal((false, null), (later!.IsOpen, later.Label));
+    }
+
+    [Fact]
+    public async Task A_get_only_member_that_JSON_cannot_create_is_skipped_or_rejected()
+    {
+        await Store.SetTextAsync("shelf_1", """{"id":1,"rows":[1]}""");
+
+        Assert.Equal(1, (await Store.GetAsync(Shelf.KeyOf(1)))!.Id);
+        Assert.True((await Store.SaveAsync(new Shelf { Id = 2 })).IsCommitted);
+        Assert.Contains("'rows'", await RefusalAsync(new Shelf(5)));
     }
 
     [Fact]
@@ -258,6 +269,18 @@ internal class Stop(string name)
 
 internal sealed class Depot() : Stop("depot");
 
+[Entity("shelf_{Id}", Json = typeof(TourJson))]
+internal sealed partial class Shelf(params int[] rows)
+{
+    public Shelf()
+        : this([]) { }
+
+    public int Id { get; set; }
+
+    public ReadOnlyCollection<int> Rows { get; } = new(rows);
+}
+
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(Tour))]
+[JsonSerializable(typeof(Shelf))]
 internal sealed partial class TourJson : JsonSerializerContext;

@@ -50,6 +50,20 @@ public sealed class EntitiesGuide
     }
 
     [Fact]
+    public async Task Text_is_searched_and_paged_with_a_cursor()
+    {
+        await using var host = await GuideHost.StartAsync();
+        var store = host.Store("hotel");
+        await store.SaveAsync(new Member(1, "Ann@example.com"));
+        var cursor = default(string);
+
+        var matches = store.Query<Member>().Where(Member.By.Email.StartsWith("ann"));
+        var slice = await matches.PageAfterAsync(cursor, size: 20);
+
+        Assert.Equal((1, null), (slice.Items.Count, slice.Next));
+    }
+
+    [Fact]
     public async Task Stored_entities_are_migrated()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
@@ -82,6 +96,12 @@ public sealed partial record Booking(
     string Room,
     [property: Index] DateTimeOffset Start,
     string Guest
+);
+
+[Entity("member_{Id}")]
+public sealed partial record Member(
+    int Id,
+    [property: Index(IsUnique = true, IgnoreCase = true)] string? Email
 );
 
 [Entity("guest_{Id}")]

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
@@ -91,13 +90,17 @@ internal sealed class ContextContract
         var (restored, hasReadOnly) = (0, false);
         foreach (var property in info.Properties.Where(property => property.Get is not null))
         {
-            _isChanged |= property.AttributeProvider is FieldInfo;
+            var isAdded = property.AttributeProvider is FieldInfo;
             if (!IsRestored(property, info) && SetterOf(property) is { } setter)
             {
                 property.Set = setter;
-                _isChanged = true;
+                isAdded = true;
             }
 
+            // System.Text.Json can write some classes that it cannot create.
+            var type = property.PropertyType;
+            CanLoseState |= isAdded && !type.IsValueType && type != typeof(string);
+            _isChanged |= isAdded;
             restored += IsRestored(property, info) ? 1 : 0;
             hasReadOnly |= !IsRestored(property, info);
         }
@@ -140,12 +143,7 @@ internal sealed class ContextContract
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
     private static Action<object, object?>? SetterOf(JsonPropertyInfo property)
     {
-        // A setter would make reading fail for a type that cannot be created.
-        var type = property.PropertyType;
-        if (
-            property.Options.IgnoreReadOnlyProperties
-            || (type.IsAbstract && !typeof(IEnumerable).IsAssignableFrom(type))
-        )
+        if (property.Options.IgnoreReadOnlyProperties)
         {
             return null;
         }

@@ -10,13 +10,14 @@ internal sealed class EntityCodec<T>
     where T : class, IEntity<T>
 {
     private readonly JsonTypeInfo<T> _json;
+    private readonly JsonTypeInfo<T> _declared;
     private readonly EntityContract? _generated;
     private readonly InitDefaults? _defaults;
     private readonly bool _canLoseState;
 
     public EntityCodec(JsonTypeInfo<T> json)
     {
-        _json = json;
+        _json = _declared = json;
         if (json.Options.TypeInfoResolver is EntityContract generated)
         {
             (_generated, _canLoseState) = (generated, generated.HasUnstoredMembers);
@@ -54,13 +55,29 @@ internal sealed class EntityCodec<T>
 
     public T? Read(ReadOnlySpan<byte> json)
     {
-        var entity = JsonSerializer.Deserialize(json, _json);
+        var entity = Deserialize(json);
         if (_defaults is not null && entity?.GetType() == typeof(T))
         {
             _defaults.Apply(entity, json);
         }
 
         return entity;
+    }
+
+    private T? Deserialize(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, _json);
+        }
+        catch (Exception failure)
+            when (_json != _declared
+                && failure is NotSupportedException or InvalidOperationException
+            )
+        {
+            // The declared contract skips get-only members, whose types need not be readable.
+            return JsonSerializer.Deserialize(json, _declared);
+        }
     }
 
     private bool KeepsSubtype(Type type) =>

@@ -25,7 +25,8 @@ internal static class IndexText
     private const int LastHigh = 0xFFFF;
     private const int Largest = 0x10FFFF;
 
-    public static void Write(KeyBuffer into, string text)
+    /// <summary>Appends a text. Returns false if the text was truncated.</summary>
+    public static bool Write(KeyBuffer into, string text)
     {
         var start = into.Length;
         foreach (var rune in text.EnumerateRunes())
@@ -38,9 +39,11 @@ internal static class IndexText
                 into.Write(Escape);
                 into.Write(TruncationMark);
                 KeyPart.WriteHash(into, text);
-                return;
+                return false;
             }
         }
+
+        return true;
     }
 
     private static void Write(KeyBuffer into, Rune rune)

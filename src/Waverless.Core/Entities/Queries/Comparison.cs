@@ -17,4 +17,7 @@ internal enum Comparison
 
     /// <summary>The property is greater than or equal to the given value.</summary>
     AtLeast,
+
+    /// <summary>The property begins with the given text.</summary>
+    StartsWith,
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Entities.Keys;
@@ -47,7 +48,7 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
         {
             throw new InvalidOperationException(
                 $"No index can serve this query of {typeof(T).Name}. A query may compare one property "
-                    + "with '<', '<=', '>' or '>=', and must sort by that property first. "
+                    + "with '<', '<=', '>', '>=' or StartsWith, and must sort by that property first. "
                     + "Any other property may be compared once with '=='."
             );
         }
@@ -62,6 +63,34 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
                 Reverse = isDescending,
             }
         );
+    }
+
+    /// <summary>Returns the plan for the entries that follow a cursor.</summary>
+    /// <exception cref="ArgumentException">The cursor does not belong to this query.</exception>
+    public QueryPlan<T> After(string cursor)
+    {
+        var last = new KvKey(Base64Url.IsValid(cursor) ? Base64Url.DecodeFromChars(cursor) : []);
+        if (
+            KeyOrder.Instance.Compare(last, Range.From) < 0
+            || KeyOrder.Instance.Compare(last, Range.To) >= 0
+        )
+        {
+            throw new ArgumentException(
+                $"The cursor does not belong to this query of {typeof(T).Name}. Start at the first page.",
+                nameof(cursor)
+            );
+        }
+
+        var rest = Range.Reverse
+            ? Range with
+            {
+                To = last,
+            }
+            : Range with
+            {
+                From = new KvKey((byte[])[.. last.Span, 0]),
+            };
+        return this with { Range = rest };
     }
 
     private static bool Serves(EntityIndex<T> index, List<string> equal, List<string> sorted) =>
@@ -85,6 +114,19 @@ internal sealed record QueryPlan<T>(EntityIndex<T>? Index, KvRange Range)
         var range = KvRange.Prefix(prefix.ToKey());
         foreach (var limit in limits)
         {
+            if (limit.Comparison == Comparison.StartsWith)
+            {
+                var matching = KvRange.Prefix(
+                    new KvKey((byte[])[.. prefix.Written, .. limit.Value])
+                );
+                range = range with
+                {
+                    From = Larger(range.From, matching.From),
+                    To = Smaller(range.To, matching.To),
+                };
+                continue;
+            }
+
             var isUpper = limit.Comparison is Comparison.Less or Comparison.AtMost;
             var isAfter = limit.Comparison is Comparison.AtMost or Comparison.Greater;
             var bound = new KvKey(

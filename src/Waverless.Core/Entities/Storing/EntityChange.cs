@@ -16,6 +16,8 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
 
     private readonly KvBatch _batch = Interlocked.Exchange(ref _spare, null) ?? new KvBatch();
 
+    private bool _isDuplicate;
+
     /// <summary>Time after which the entity expires. Null if it does not expire.</summary>
     public TimeSpan? Lifetime { get; init; }
 
@@ -38,6 +40,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             var result = await CommitAsync(state, old, value);
             if (
                 result.Status != CommitStatus.ConditionFailed
+                || _isDuplicate
                 || (IsNew && result.FailedCondition == 1)
             )
             {
@@ -62,7 +65,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             var old = T.Entity.Decode(entry);
             var described = Describe(old, entry.Number);
             var result = await CommitAsync(state, described, change(old));
-            if (result.Status != CommitStatus.ConditionFailed)
+            if (result.Status != CommitStatus.ConditionFailed || _isDuplicate)
             {
                 return result;
             }
@@ -80,7 +83,26 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             await CompleteStateAsync(state);
         }
 
-        var indexKeys = Write(old, value);
+        var indexKeys = value is null ? [] : T.Entity.IndexKeysOf(value, key);
+        for (var at = 0; at < indexKeys.Length; at++)
+        {
+            var index = T.Entity.Indexes[at];
+            if (
+                index.IsUnique
+                && (old.Revision is null || old.IndexKeys[at] != indexKeys[at])
+                && !await UniqueCheck.TryClaimAsync(store, _batch, index, indexKeys[at])
+            )
+            {
+                _isDuplicate = true;
+                return CommitResult.ConditionFailed(UniqueCheck.Condition) with
+                {
+                    Reason =
+                        $"Another {typeof(T).Name} has the same {string.Join(" and ", index.Properties)}.",
+                };
+            }
+        }
+
+        Write(old, value, indexKeys);
         var result = await store.CommitAsync(_batch);
         if (isStateChanged || result.FailedCondition == 0)
         {
@@ -95,13 +117,9 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         return result;
     }
 
-    /// <summary>
-    /// Adds the changes of the entity and of its index entries to the batch. Returns the keys of the
-    /// new index entries.
-    /// </summary>
-    private KvKey[] Write(StoredEntity old, T? value)
+    /// <summary>Adds the changes of the entity and of its index entries to the batch.</summary>
+    private void Write(StoredEntity old, T? value, KvKey[] indexKeys)
     {
-        var indexKeys = value is null ? [] : T.Entity.IndexKeysOf(value, key);
         for (var index = 0; index < old.IndexKeys.Length; index++)
         {
             if (value is null || old.IndexKeys[index] != indexKeys[index])
@@ -113,7 +131,7 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         if (value is null)
         {
             _batch.Delete(key);
-            return indexKeys;
+            return;
         }
 
         var json = T.Entity.Encode(value);
@@ -122,8 +140,6 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         {
             Set(entry, json);
         }
-
-        return indexKeys;
     }
 
     private void Set(KvKey target, byte[] json)

@@ -61,6 +61,7 @@ internal sealed record IndexEncoding(string Index, IReadOnlyList<string> Facts, 
             _ when type.IsEnum => "enum",
             (>= TypeCode.SByte and <= TypeCode.UInt64) or TypeCode.Decimal => "number",
             TypeCode.String => "text",
+            _ when type == typeof(StringComparer) => "uppercase",
             _ => type.Name,
         };
 

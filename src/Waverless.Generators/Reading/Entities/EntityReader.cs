@@ -58,7 +58,8 @@ internal sealed class EntityReader
 
         var text = _attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "";
         var key = ReadKey(text, out var pattern);
-        var indexes = new IndexReader(_type, _properties, _findings).Read();
+        var reader = new IndexReader(_type, _properties, _findings);
+        var indexes = reader.Read();
         var indexed = new HashSet<string>(indexes.SelectMany(index => index));
         var context = JsonContext();
         var json = default(EntityShape);
@@ -96,10 +97,12 @@ internal sealed class EntityReader
                         property.Name,
                         Names.OfNullable(property.Type),
                         Names.Of(property.Type),
-                        indexed.Contains(property.Name)
+                        indexed.Contains(property.Name),
+                        reader.IgnoringCase.Contains(property.Name)
                     )),
             ]),
             new EquatableArray<string>([.. indexes.Select(index => string.Join(",", index))]),
+            new EquatableArray<int>([.. reader.Unique]),
             context,
             json
         );

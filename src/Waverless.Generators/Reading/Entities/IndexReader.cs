@@ -11,6 +11,12 @@ internal sealed class IndexReader(
 {
     private const int PropertiesMax = 3;
 
+    /// <summary>Positions of the unique indexes in the result of <see cref="Read"/>.</summary>
+    public List<int> Unique { get; } = [];
+
+    /// <summary>Names of the properties whose case the indexes ignore.</summary>
+    public List<string> IgnoringCase { get; } = [];
+
     /// <summary>Returns the names of the properties of each index.</summary>
     public List<string[]> Read()
     {
@@ -49,9 +55,22 @@ internal sealed class IndexReader(
             : names.Length > PropertiesMax ? $"has more than {PropertiesMax} properties"
             : names.Distinct().Count() < names.Length ? "contains a property twice"
             : indexes.Exists(index => index.SequenceEqual(names)) ? "exists already"
+            : IsSet(attribute, "IgnoreCase")
+            && symbol is not IPropertySymbol { Type.SpecialType: SpecialType.System_String }
+                ? "sets IgnoreCase, which is valid only on a property of type string"
             : names.Select(Validate).FirstOrDefault(why => why is not null);
         if (reason is null)
         {
+            if (IsSet(attribute, "IsUnique"))
+            {
+                Unique.Add(indexes.Count);
+            }
+
+            if (IsSet(attribute, "IgnoreCase"))
+            {
+                IgnoringCase.Add(symbol.Name);
+            }
+
             indexes.Add(names!);
             return;
         }
@@ -67,6 +86,9 @@ internal sealed class IndexReader(
         : SimpleTypes.CanIndex(property.Type) ? null
         : $"contains '{name}' of type '{Names.Short(property.Type)}'; expected text, a number, a "
             + "date, a time, a Guid, a bool or an enum";
+
+    private static bool IsSet(AttributeData attribute, string name) =>
+        attribute.NamedArguments.Any(one => one.Key == name && one.Value.Value is true);
 
     private static string[] NamesOf(AttributeData attribute) =>
         attribute.ConstructorArguments is [{ Kind: TypedConstantKind.Array, IsNull: false } all]

@@ -98,6 +98,7 @@ internal sealed class ShapeReader(INamedTypeSymbol entity, Compilation compilati
                 && one.Parameters.All(parameter => MemberOf(parameter, members) is not null)
             )
             .OrderByDescending(one => one.Json("JsonConstructor") is not null)
+            .ThenByDescending(one => one.Parameters.All(value => SimpleTypes.CanIndex(value.Type)))
             .ThenByDescending(one =>
                 one.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal
             )

@@ -1,0 +1,72 @@
+using System.Globalization;
+using Waverless.Entities.Keys;
+using Waverless.Entities.Queries;
+using Waverless.Kv;
+
+namespace Waverless.Entities.Storing;
+
+/// <summary>Prevents two entities from getting the same values in a unique index.</summary>
+/// <remarks>
+/// A commit cannot require that a range is empty. Each commit that claims a value therefore also writes a
+/// guard key, and requires that the guard has not changed since before the search for duplicates. Values
+/// share a fixed number of guards, which contain no data and need no cleanup.
+/// </remarks>
+internal static class UniqueCheck
+{
+    /// <summary>The <see cref="CommitResult.FailedCondition"/> that reports a duplicate.</summary>
+    public const int Condition = 2;
+
+    private const uint Guards = 1_024;
+
+    /// <summary>Adds the guard for a new index entry to a batch.</summary>
+    /// <returns>False if another entity has the same values.</returns>
+    public static async ValueTask<bool> TryClaimAsync<T>(
+        IEntityStore store,
+        KvBatch batch,
+        EntityIndex<T> index,
+        KvKey entry
+    )
+        where T : class, IEntity<T>
+    {
+        var values = new KvKey(entry.Utf8[..^index.EntityKeyOf(entry).Length]);
+        if (HasNull(values.Span[index.PrefixLength..]))
+        {
+            return true;
+        }
+
+        KvKey guard = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{T.Entity.GuardPrefix}{HashOf(values.Span) % Guards}"
+        );
+        var before = await store.GetAsync(guard);
+        var scan = new EntityScan<T>(store, new QueryPlan<T>(index, KvRange.Prefix(values)), 2);
+        while (await scan.ReadAsync() is { } entries)
+        {
+            if (entries.Any(other => other.Key != entry))
+            {
+                return false;
+            }
+        }
+
+        _ = before is { } present
+            ? batch.RequireRevision(guard, present.Number)
+            : batch.RequireAbsent(guard);
+        batch.Set(guard, []);
+        return true;
+    }
+
+    private static bool HasNull(ReadOnlySpan<byte> values) =>
+        values[0] == IndexValue.Null || values.IndexOf([IndexValue.End, IndexValue.Null]) >= 0;
+
+    /// <summary>Computes FNV-1a, which gives the same result in all processes.</summary>
+    private static uint HashOf(ReadOnlySpan<byte> bytes)
+    {
+        var hash = 2166136261;
+        foreach (var one in bytes)
+        {
+            hash = unchecked((hash ^ one) * 16777619);
+        }
+
+        return hash;
+    }
+}
