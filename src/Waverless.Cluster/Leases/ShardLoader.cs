@@ -430,7 +430,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing)
         // The database rejects the load of a shard that has just moved, before this node learns of the move.
         var isRejected =
             failure is StorageException { Error: StorageError.Unavailable, InnerException: null };
-        if (!isRejected || FailureOf(partition).Attempts >= 3)
+        if (!isRejected || FailureOf(partition).Attempts + 1 >= StartAttemptsMax)
         {
             Report(WorkKind.Load, partition, failure);
         }

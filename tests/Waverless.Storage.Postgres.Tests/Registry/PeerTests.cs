@@ -135,7 +135,9 @@ public sealed class PeerTests
                 await WaitUntilNotLiveAsync(host),
                 StringComparison.Ordinal
             );
-            Assert.False(host.Node.Cluster!.Homes.IsServed(new PartitionId("shop", 0)));
+            await SqlDatabase.UntilAsync(() =>
+                Task.FromResult(!host.Node.Cluster!.Homes.IsServed(new PartitionId("shop", 0)))
+            );
         }
 
         Assert.Equal(true, await SqlDatabase.RunAsync(database, "SELECT present FROM wv_node"));

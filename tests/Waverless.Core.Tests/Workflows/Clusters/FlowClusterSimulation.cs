@@ -211,7 +211,7 @@ internal sealed class FlowClusterSimulation
                         + string.Join(
                             '\n',
                             steps?.Select(step =>
-                                $"{step.Number} {step.Kind} {step.Name} {step.StartedAt:ss.fff} {step.EndedAt:ss.fff}"
+                                $"{step.Number} {step.Kind} {step.Name} ended {step.EndedAt:O}"
                             ) ?? []
                         )
                         + "\n"
