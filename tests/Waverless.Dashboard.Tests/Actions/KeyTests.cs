@@ -87,6 +87,7 @@ public sealed class KeyTests(Site site)
         await tab.Page.ReloadAsync();
 
         await tab.Button("order_ada").ClickAsync();
+        await tab.SeeAsync("Revision");
         await Assertions.Expect(tab.Page.Locator(".value-key")).ToBeInViewportAsync();
         tab.AssertCalm();
     }
