@@ -2,6 +2,8 @@ using System.Net.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Functions;
+using Waverless.Hosting.Views;
+using Waverless.Nodes;
 using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Management;
@@ -66,6 +68,33 @@ public sealed class WorkflowViewTests
             Assert.Contains("*** is too weak", shown);
             Assert.DoesNotContain("secret", shown);
         }
+    }
+
+    [Fact]
+    public async Task The_input_of_a_workflow_is_hidden_after_its_function_was_removed()
+    {
+        await using var node = await WebNode.StartAsync(w => w.AddFunction("shop/other", () => ""));
+        var workflow = new Workflow
+        {
+            Id = "1",
+            Function = new("shop", "join"),
+            Error = "secret is too weak",
+        };
+        var start = new WorkflowStep
+        {
+            Number = 0,
+            Kind = "start",
+            Input = """{"password":"secret"}"""u8.ToArray(),
+        };
+
+        var shown = WorkflowMask.Apply(
+            node.Services.GetRequiredService<Node>().Catalog,
+            workflow,
+            [start]
+        );
+
+        Assert.Equal("*** is too weak", shown.Workflow.Error);
+        Assert.True(Assert.Single(shown.Steps).Input.IsEmpty);
     }
 
     private sealed record Member(string Name, [property: Sensitive] string Password);

@@ -18,7 +18,7 @@ internal static class WorkflowMask
         IEnumerable<WorkflowStep> steps
     )
     {
-        var own = FieldsOf(catalog, workflow.Function);
+        var own = SensitiveFields.Of(catalog.Current, workflow.Function);
         var values = new List<string>();
         var masked = steps.Select(MaskPayloads).ToList();
         var body = MaskResult(workflow.Result?.Body ?? default, own);
@@ -46,7 +46,7 @@ internal static class WorkflowMask
         {
             var called =
                 step.Kind == "call" && FunctionAddress.TryParse(step.Name, out var address)
-                    ? FieldsOf(catalog, address)
+                    ? SensitiveFields.Of(catalog.Current, address)
                     : null;
             return step with
             {
@@ -74,10 +74,4 @@ internal static class WorkflowMask
 
         string? MaskText(string? text) => text is null ? null : secrets.Mask(text);
     }
-
-    /// <summary>Returns the sensitive fields of a function. Null if it has none.</summary>
-    public static SensitiveFields? FieldsOf(AppCatalog catalog, FunctionAddress function) =>
-        catalog.Current.TryFind(function.App, function.Function, out var found)
-            ? found.Sensitive
-            : null;
 }

@@ -1,3 +1,4 @@
+using Waverless.History;
 using Waverless.Nodes;
 using Waverless.Views;
 using Waverless.Workflows;
@@ -139,7 +140,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
     {
         if (
             workflow.Error is null
-            || WorkflowMask.FieldsOf(node.Catalog, workflow.Function) is null
+            || SensitiveFields.Of(node.Catalog.Current, workflow.Function) is null
         )
         {
             return workflow;
