@@ -20,7 +20,7 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
         Compare(quick: 1, full: 12, hasDatabase: false);
 
     [Fact]
-    [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store)]
+    [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store, LogId.NotAdmitted)]
     public void Failovers_with_a_database_change_neither_results_nor_effects() =>
         Compare(quick: 1, full: 12, hasDatabase: true);
 
