@@ -9,6 +9,7 @@ namespace Waverless.Packages;
 internal sealed class ImageRegistry : IAsyncDisposable
 {
     private readonly HttpListener _listener = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly string _folder;
     private readonly JsonElement _image;
     private readonly Task _serving;
@@ -29,19 +30,23 @@ internal sealed class ImageRegistry : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _listener.Stop();
+        // The loop ends first. HttpListener never completes an accept that begins during its shutdown.
+        await _stop.CancelAsync();
         await _serving;
+        _listener.Close();
+        _stop.Dispose();
     }
 
     private async Task ServeAsync()
     {
-        while (_listener.IsListening)
+        while (!_stop.IsCancellationRequested)
         {
             try
             {
-                await AnswerAsync(await _listener.GetContextAsync());
+                var context = await _listener.GetContextAsync().WaitAsync(_stop.Token);
+                await AnswerAsync(context).WaitAsync(_stop.Token);
             }
-            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
+            catch (Exception e) when (e is HttpListenerException or OperationCanceledException)
             {
                 // The registry was stopped, or the client closed the connection.
             }
