@@ -6,8 +6,8 @@ namespace Waverless.Maintenance;
 /// <summary>Sizes of a partition.</summary>
 /// <param name="Id">Id of the partition.</param>
 /// <param name="Keys">
-/// Number and size of the app's keys and values. If the app has ever had a quota, the numbers are
-/// exact and include the app's blobs.
+/// Number of the app's keys, and size of its keys, values and blobs. If the app has ever had a quota,
+/// the numbers are exact.
 /// </param>
 /// <param name="Events">
 /// Number and size of event records by state. States without events are omitted.

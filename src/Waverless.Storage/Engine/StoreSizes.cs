@@ -44,10 +44,17 @@ internal static class StoreSizes
             partition.Id,
             Usage.Load(keyspace, keys) is { } usage
                 ? new SizeEstimate(usage.Keys, usage.Bytes, IsExact: true)
-                : new RecordCount(keyspace).Add(keys, KeySpace.Values).Result,
+                : Data(keyspace, keys),
             Events(keyspace, keys),
             ChangeLog(keyspace, partition)
         );
+    }
+
+    private static SizeEstimate Data(IKeyspace keyspace, PartitionKeys keys)
+    {
+        var values = new RecordCount(keyspace).Add(keys, KeySpace.Values).Result;
+        var blobs = new RecordCount(keyspace).AddBlobs(keys).Result;
+        return new(values.Count, values.Bytes + blobs.Bytes, values.IsExact && blobs.IsExact);
     }
 
     private static Dictionary<EventState, SizeEstimate> Events(

@@ -13,7 +13,7 @@ internal static class BlobKeys
     /// <summary>Size of a blob id in bytes.</summary>
     public const int IdBytes = 16;
 
-    private static ReadOnlySpan<byte> ChunkPrefix => "blob/c/"u8;
+    public static ReadOnlySpan<byte> ChunkPrefix => "blob/c/"u8;
 
     private static ReadOnlySpan<byte> DeletionPrefix => "blob/x/"u8;
 

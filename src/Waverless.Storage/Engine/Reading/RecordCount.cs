@@ -15,6 +15,9 @@ internal sealed class RecordCount(IKeyspace keyspace)
     /// </summary>
     private const int CountedAtLeast = 100;
 
+    /// <summary>Number of bytes after which counting stops, because blob chunks are large.</summary>
+    private const long SampleBytes = 64 << 20;
+
     private long _counted;
     private long _count;
     private long _bytes;
@@ -31,6 +34,14 @@ internal sealed class RecordCount(IKeyspace keyspace)
         keys.Prefix(from, space);
         keys.Prefix(to, space + 1);
         return Add(from, to);
+    }
+
+    /// <summary>Adds the chunks of a partition's blobs.</summary>
+    public RecordCount AddBlobs(PartitionKeys keys)
+    {
+        byte[] from = [.. new byte[PartitionKeys.PrefixBytes], .. Kv.BlobKeys.ChunkPrefix];
+        keys.Prefix(from, KeySpace.Records);
+        return Add(from, [.. from[..^1], (byte)(from[^1] + 1)]);
     }
 
     /// <summary>
@@ -61,7 +72,8 @@ internal sealed class RecordCount(IKeyspace keyspace)
                 bytes += cursor.Key.Length + cursor.Value.Length;
                 _counted++;
                 rest =
-                    _counted >= SizeEstimate.CountedMax && count >= CountedAtLeast
+                    (_counted >= SizeEstimate.CountedMax || bytes >= SampleBytes)
+                    && count >= CountedAtLeast
                         ? cursor.Key.ToArray()
                         : null;
             }
