@@ -12,6 +12,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Nodes;
+using Waverless.Timers;
 
 namespace Waverless.AspNetCore;
 
@@ -77,6 +78,9 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Returns the key-value store of an app.</summary>
     public IKvStore Store(string app) => services.GetRequiredService<Node>().Store(app);
+
+    /// <summary>Returns the timers of an app.</summary>
+    public AppTimers Timers(string app) => services.GetRequiredService<Node>().Timers(app);
 
     /// <summary>Invoker that can replay invocations from the history.</summary>
     public FunctionInvoker Replays => services.GetRequiredService<Node>().Invoker;

@@ -181,6 +181,18 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<DeadLetterResponses>();
         services.AddSingleton<JobResponses>();
         services.AddSingleton<WorkflowResponses>();
+        services.AddSingleton<WorkflowProblems>();
+        services.AddSingleton<INodeView>(provider => new CountsView(
+            provider.GetRequiredService<WorkflowProblems>().Counter
+        ));
+        services.AddSingleton<INodeView>(provider => new CountsView(
+            new StateCounter(
+                StatusKind.Jobs,
+                provider.GetRequiredService<Node>(),
+                provider.GetRequiredService<TimeProvider>(),
+                provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+            )
+        ));
         foreach (var name in DeadLetterView.Names)
         {
             services.AddSingleton<INodeView>(provider => new DeadLetterView(

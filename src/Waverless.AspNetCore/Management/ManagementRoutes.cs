@@ -53,6 +53,7 @@ internal static class ManagementRoutes
         new WorkflowRoutes(node).Map(routes, guard);
         new ReplayRoutes(node, time).Map(routes, guard);
         new StoreRoutes(node).Map(routes, guard);
+        new TimerRoutes(node).Map(routes, guard);
         new TriggerRoutes(node).Map(routes, guard);
         new MaintenanceRoutes(node, options, time).Map(routes, guard);
         new ClusterRoutes(node).Map(routes, guard);

@@ -31,6 +31,7 @@ internal static class JobsCommand
                 ScopeOptions.Function,
                 State
             ),
+            CountCommand.Create(Path),
             CreateShow(),
             CreateCancel(),
         };

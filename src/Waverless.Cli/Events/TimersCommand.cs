@@ -16,12 +16,19 @@ internal static class TimersCommand
             "waverless timers --app shop",
             "timers",
             TableOf,
-            ScopeOptions.App
+            ScopeOptions.App,
+            ScopeOptions.Function,
+            ScopeOptions.Text,
+            new Option<string?>("--kind")
+            {
+                Description = "manifest, code, message or workflow. Default: all but workflow",
+                HelpName = "KIND",
+            }
         );
 
     private static TextTable TableOf(JsonElement answer)
     {
-        var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name")
+        var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name", "Last")
         {
             EmptyText = "No timers.",
         };
@@ -38,7 +45,8 @@ internal static class TimersCommand
                 ),
                 timer.Text("kind"),
                 timer.Text("schedule"),
-                timer.Text("name")
+                timer.Text("name"),
+                timer.TryGetProperty("last", out var last) ? last.Text("outcome") : null
             );
         }
 

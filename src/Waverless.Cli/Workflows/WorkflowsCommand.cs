@@ -47,8 +47,14 @@ internal static class WorkflowsCommand
                 TableOf,
                 ScopeOptions.App,
                 ScopeOptions.Function,
-                State
+                State,
+                new Option<string?>("--id")
+                {
+                    Description = "Only ids that begin with this text",
+                    HelpName = "TEXT",
+                }
             ),
+            CountCommand.Create(Path),
             CreateShow(),
             CreateStart(),
             CreateRaise(),

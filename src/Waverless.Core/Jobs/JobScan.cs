@@ -17,6 +17,12 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
     // key that was read. Otherwise, the next page would skip that partition's unread jobs.
     private string? _floor;
 
+    /// <summary>Reads the stored status of a job. Null if it is malformed.</summary>
+    public static Job? Read(PartitionId partition, KvEntry entry) =>
+        KeyOf(entry) is var key && JobId.IsKey(key)
+            ? JobJson.Read(new JobId(key, partition), entry.Value)
+            : null;
+
     public async ValueTask<JobPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)
     {
         foreach (
@@ -47,6 +53,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
         return new JobPage([.. page.Take(query.Limit).Select(item => item.Job)], next);
     }
 
+    private static string KeyOf(KvEntry entry) =>
+        Encoding.UTF8.GetString(entry.Key.Span[JobRecords.Prefix.Length..]);
+
     private async ValueTask ScanAsync(PartitionId partition, CancellationToken ct)
     {
         var range = KvRange.Prefix(new KvKey(JobRecords.Prefix.ToArray())) with { Reverse = true };
@@ -68,13 +77,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
             var page = await engine.ScanAsync(partition, range, ReadOptions.System, ct);
             foreach (var entry in page.Entries)
             {
-                var key = Encoding.UTF8.GetString(entry.Key.Span[JobRecords.Prefix.Length..]);
+                var key = KeyOf(entry);
                 scanned++;
-                if (
-                    JobId.IsKey(key)
-                    && JobJson.Read(new JobId(key, partition), entry.Value) is { } job
-                    && query.Matches(job)
-                )
+                if (Read(partition, entry) is { } job && query.Matches(job))
                 {
                     _found.Add((key, job));
                     found++;

@@ -52,7 +52,12 @@ internal sealed partial class Node
 
         return new InvocationListeners(Warming, metrics, _spans, _parts.Observer)
         {
-            Runs = new RunStatistics(_parts.Time) { Process = _parts.ProcessLoad },
+            Runs = new RunStatistics(_parts.Time)
+            {
+                Process = _parts.ProcessLoad is { } measure
+                    ? () => measure() with { Backlog = Backlog.All.Sum(app => app.Count) }
+                    : null,
+            },
             Recorder = recorder,
             History = history,
         };

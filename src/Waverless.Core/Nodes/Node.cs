@@ -306,7 +306,7 @@ internal sealed partial class Node : IAsyncDisposable
     public IKvStore Store(string app) =>
         _stores.GetOrAdd(app, name => new AppKvStore(name, _commits, Locks, _blobs, Readiness));
 
-    public ITimers Timers(string app) => new AppTimers(app, _commits, Readiness);
+    public AppTimers Timers(string app) => new(app, _commits, Readiness);
 
     /// <summary>
     /// Opens the store, deploys the apps, recovers pending events, and starts to serve.

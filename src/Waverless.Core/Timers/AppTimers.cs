@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Waverless.Concurrency;
 using Waverless.Kv;
 
@@ -93,6 +94,39 @@ internal sealed class AppTimers(string app, CommitPipeline commits, NodeReadines
 
             range = range with { From = next, Limit = limit - found.Count };
         }
+    }
+
+    /// <summary>
+    /// Fires a timer now, without changing its schedule. Returns null if the function has no such timer.
+    /// </summary>
+    /// <param name="function">Name of the function that the timer runs.</param>
+    /// <param name="name">Name of the timer. Null for the timer that the function declares.</param>
+    /// <param name="partition">Number of the timer's partition.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    public async ValueTask<CommitResult?> FireAsync(
+        string function,
+        string? name,
+        int partition,
+        CancellationToken ct
+    )
+    {
+        if (Encoding.UTF8.GetByteCount(name ?? function) > TimerLimits.NameBytesMax)
+        {
+            return null;
+        }
+
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var (home, into) = (Partition(partition), new ArrayBufferWriter<byte>());
+        var key = TimerKeys.TimerOf(name ?? function, isDeclared: name is null);
+        await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
+        if (TimerRecord.Decode(into.WrittenSpan) is not { } timer || timer.Function != function)
+        {
+            return null;
+        }
+
+        var (commit, nowMs) = (new Commit(), commits.Jobs.NowMs);
+        FiringCommit.AddEvent(commit, key, timer, nowMs, missed: 0, nowMs);
+        return await commits.CommitAsync(app, home, commit, default, ct);
     }
 
     private static TimerState? State(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>

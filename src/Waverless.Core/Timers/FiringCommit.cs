@@ -18,6 +18,34 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// </summary>
     public bool IsFull => Commit.EventCount >= TimerLimits.FiringsPerCommit;
 
+    /// <summary>Adds the event for one occurrence of a timer to a commit.</summary>
+    public static void AddEvent(
+        Commit commit,
+        byte[] key,
+        TimerRecord timer,
+        long momentMs,
+        int missed,
+        long nowMs
+    ) =>
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            target: null,
+            Encoding.UTF8.GetBytes(timer.Function),
+            EventState.Ready,
+            dueMs: 0,
+            EventPosition.NormalPriority,
+            new EventRecord
+            {
+                Kind = EventKind.Timer,
+                Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
+                Payload = timer.Payload,
+                OrderingKey = timer.When.MayOverlap ? default : key,
+                Cascade = new CascadeRef(0, 0, 0, 1),
+                CreatedMs = nowMs,
+            }
+        );
+
     /// <summary>
     /// Deletes an outdated alarm. An alarm is the expiring key that makes a timer fire.
     /// </summary>
@@ -87,7 +115,17 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         var fired = Math.Min(moments.Count, TimerLimits.FiringsPerCommit - Commit.EventCount);
         for (var i = 0; i < fired; i++)
         {
-            AddEvent(key, timer, moments[i], i == 0 ? missed : 0);
+            AddEvent(
+                Commit,
+                key,
+                timer with
+                {
+                    Function = _function,
+                },
+                moments[i],
+                i == 0 ? missed : 0,
+                _nowMs
+            );
         }
 
         var next = fired < moments.Count ? moments[fired] : schedule.After(latest);
@@ -111,28 +149,6 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         {
             parts.Events.WakeAhead(partition, Encoding.UTF8.GetBytes(_function));
         }
-    }
-
-    private void AddEvent(byte[] key, TimerRecord timer, long momentMs, int missed)
-    {
-        Commit.AddEvent(
-            EventCondition.Always,
-            default,
-            target: null,
-            Encoding.UTF8.GetBytes(_function!),
-            EventState.Ready,
-            dueMs: 0,
-            EventPosition.NormalPriority,
-            new EventRecord
-            {
-                Kind = EventKind.Timer,
-                Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
-                Payload = timer.Payload,
-                OrderingKey = timer.When.MayOverlap ? default : key,
-                Cascade = new CascadeRef(0, 0, 0, 1),
-                CreatedMs = _nowMs,
-            }
-        );
     }
 
     private void Suspend(byte[] key, ulong number, in ExpiringKey alarm)

@@ -15,6 +15,9 @@ public sealed record WorkflowQuery
     /// <summary>State of the workflows. Null for all states.</summary>
     public WorkflowState? State { get; init; }
 
+    /// <summary>Text with which the ids begin. Case-sensitive. Null for all ids.</summary>
+    public string? IdPrefix { get; init; }
+
     /// <summary>Maximum number of workflows.</summary>
     /// <value>1 to <see cref="PageMax"/>. Default: 100.</value>
     public int Limit { get; init; } = 100;

@@ -9,9 +9,12 @@ namespace Waverless.Hosting.Views;
 /// View <c>doctor</c>: the results of all checks, with the consequence of each problem and a
 /// suggested fix.
 /// </summary>
-internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimeProvider time)
-    : INodeView,
-        IViewMerge
+internal sealed class DoctorView(
+    MachineChecks machine,
+    NodeChecks node,
+    WorkflowProblems workflows,
+    TimeProvider time
+) : INodeView, IViewMerge
 {
     private const string Checks = "checks";
     private const string Now = "now";
@@ -22,23 +25,25 @@ internal sealed class DoctorView(MachineChecks machine, NodeChecks node, TimePro
 
     public IViewMerge? Merge => this;
 
-    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
-        new(
-            ViewResponse.Of(json =>
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    {
+        var findings = machine
+            .RunAll()
+            .Concat(node.RunAll())
+            .Append(await workflows.CheckAsync(ct));
+        return ViewResponse.Of(json =>
+        {
+            json.WriteStartArray(Checks);
+            foreach (var finding in findings.OfType<Finding>())
             {
-                json.WriteStartArray(Checks);
-                foreach (var finding in machine.RunAll().Concat(node.RunAll()))
-                {
-                    json.WriteStartObject();
-                    finding.Write(json);
-                    json.WriteEndObject();
-                }
+                Write(json, finding);
+            }
 
-                json.WriteEndArray();
-                json.WriteString(Version, NodeDetails.Version);
-                json.WriteString(Now, time.GetUtcNow());
-            })
-        );
+            json.WriteEndArray();
+            json.WriteString(Version, NodeDetails.Version);
+            json.WriteString(Now, time.GetUtcNow());
+        });
+    }
 
     public void Write(
         IReadOnlyList<(NodeId Node, JsonElement Answer)> answers,

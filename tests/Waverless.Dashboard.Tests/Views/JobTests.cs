@@ -15,6 +15,9 @@ public sealed class JobTests(Site site)
         accepted.EnsureSuccessStatusCode();
 
         await tab.SeeAsync("40 %");
+        await tab
+            .Page.Locator("option", new() { HasText = "running (1)" })
+            .WaitForAsync(new() { State = Microsoft.Playwright.WaitForSelectorState.Attached });
         await tab.AssertAccessibleAsync();
         await tab.PictureAsync("jobs");
         await tab.Button("shop/export").ClickAsync();

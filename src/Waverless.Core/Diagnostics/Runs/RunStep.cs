@@ -17,7 +17,8 @@ internal readonly record struct RunStep(long Start, RunCounts Counts, ProcessLoa
             sum.ToCounts(),
             new ProcessLoad(
                 Math.Max(Process.Cpu, other.Process.Cpu),
-                Math.Max(Process.MemoryBytes, other.Process.MemoryBytes)
+                Math.Max(Process.MemoryBytes, other.Process.MemoryBytes),
+                Math.Max(Process.Backlog, other.Process.Backlog)
             )
         );
     }

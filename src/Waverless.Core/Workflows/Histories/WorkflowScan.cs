@@ -13,6 +13,12 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
     private readonly List<Workflow> _found = [];
     private int _scanned;
 
+    /// <summary>Reads the stored status of a workflow. Null if it is malformed.</summary>
+    public static Workflow? Read(PartitionId partition, KvEntry entry) =>
+        Encoding.UTF8.GetString(entry.Key.Span).Split('/') is [_, var function, var id, _]
+            ? WorkflowJson.Read(new FunctionAddress(partition.App, function), id, entry.Value)
+            : null;
+
     public async ValueTask<WorkflowPage> ReadAsync(CatalogSnapshot catalog, CancellationToken ct)
     {
         var (first, key) = Parse(query.After);
@@ -25,7 +31,10 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
                     .Select(n => new PartitionId(app.Manifest.Name, n))
             )
             .SkipWhile(id => first is { } start && id != start);
-        foreach (var partition in partitions)
+        // No id is longer, and the store would reject the range.
+        var canMatch =
+            Encoding.UTF8.GetByteCount(query.IdPrefix ?? "") <= WorkflowLimits.IdBytesMax;
+        foreach (var partition in canMatch ? partitions : [])
         {
             try
             {
@@ -57,7 +66,8 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
     )
     {
         var prefix =
-            WorkflowRecords.Prefix + (query.Function is { } function ? $"{function}/" : "");
+            WorkflowRecords.Prefix
+            + (query.Function is { } function ? $"{function}/{query.IdPrefix}" : "");
         var range = KvRange.Prefix(prefix) with { Reverse = true, Limit = 100 };
         if (before is not null)
         {
@@ -70,16 +80,10 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             foreach (var entry in page.Entries)
             {
                 var key = Encoding.UTF8.GetString(entry.Key.Span);
-                var parts = key.Split('/');
                 _scanned++;
                 if (
-                    parts.Length == 4
-                    && WorkflowJson.Read(
-                        new FunctionAddress(partition.App, parts[1]),
-                        parts[2],
-                        entry.Value
-                    )
-                        is { } workflow
+                    HasId(key)
+                    && Read(partition, entry) is { } workflow
                     && (query.State is null || query.State == workflow.State)
                 )
                 {
@@ -103,6 +107,10 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             range = range.ContinueAt(next);
         }
     }
+
+    private bool HasId(string key) =>
+        query.IdPrefix is not { } start
+        || (key.Split('/') is [_, _, var id, _] && id.StartsWith(start, StringComparison.Ordinal));
 
     private static (PartitionId? Partition, string? Key) Parse(string? after)
     {

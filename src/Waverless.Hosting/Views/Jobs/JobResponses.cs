@@ -72,6 +72,12 @@ internal sealed class JobResponses(IJobs jobs, Node node)
         name switch
         {
             "app" when value.Length > 0 => query with { App = value },
+            "function" when value.Split('/') is [{ Length: > 0 } app, { Length: > 0 } function] =>
+                query with
+                {
+                    App = app,
+                    Function = function,
+                },
             "function" when value.Length > 0 => query with { Function = value },
             "state" when ListFilters.StateOf<JobState>(value, JobStatusJson.NameOf) is { } state =>
                 query with

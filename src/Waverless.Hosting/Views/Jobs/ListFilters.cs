@@ -1,10 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Waverless.Apps;
 using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Reads the query parameters that filter the lists of jobs and workflows.</summary>
+/// <summary>Reads the query parameters that filter lists.</summary>
 internal static class ListFilters
 {
     /// <summary>Converts the parameters to a query. Returns false if a parameter is not valid.</summary>
@@ -37,6 +38,20 @@ internal static class ListFilters
         problem = null;
         return true;
     }
+
+    /// <summary>
+    /// Returns the filter of the parameters <c>app</c> and <c>function</c>. Null if both are missing.
+    /// </summary>
+    public static Func<FunctionAddress, bool>? FunctionsOf(ViewQuery query) =>
+        (query["app"], query["function"]) switch
+        {
+            (null, null) => null,
+            (_, { } name) when name.Contains('/', StringComparison.Ordinal) => address =>
+                address.ToString() == name,
+            var (app, function) => address =>
+                (app is null || address.App == app)
+                && (function is null || address.Function == function),
+        };
 
     /// <summary>Returns the state with the given name. Null if there is none.</summary>
     public static TState? StateOf<TState>(string name, Func<TState, string> nameOf)

@@ -12,6 +12,7 @@ internal sealed class OverviewView(
     Node node,
     NodeDetails facts,
     NodeAlerts concerns,
+    WorkflowProblems workflows,
     TimeProvider time
 ) : INodeView
 {
@@ -23,10 +24,13 @@ internal sealed class OverviewView(
 
     public IViewMerge? Merge => _merge;
 
-    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
-        new(ViewResponse.Of(Write));
+    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    {
+        var alerts = await workflows.FindAlertsAsync(ct);
+        return ViewResponse.Of(json => Write(json, concerns.Find().Concat(alerts)));
+    }
 
-    private void Write(Utf8JsonWriter json)
+    private void Write(Utf8JsonWriter json, IEnumerable<Alert> alerts)
     {
         json.WriteStartObject(NodeList.Node);
         facts.Write(json);
@@ -39,7 +43,7 @@ internal sealed class OverviewView(
         json.WriteNumber("parked", node.Events.Parked.Count);
         json.WriteNumber("backlog", node.Backlog.All.Sum(app => app.Count));
         json.WriteStartArray(OverviewMerge.Alerts);
-        foreach (var concern in concerns.Find())
+        foreach (var concern in alerts)
         {
             concern.Write(json);
         }

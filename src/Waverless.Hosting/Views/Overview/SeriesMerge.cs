@@ -67,6 +67,12 @@ internal sealed class SeriesMerge(TimeProvider time) : IViewMerge
                 "memoryBytes",
                 measured.Sum(point => point.GetProperty("memoryBytes").GetInt64())
             );
+
+            // Nodes of an earlier version do not report their backlog.
+            json.WriteNumber(
+                "backlog",
+                measured.Sum(point => point.TryGetProperty("backlog", out var n) ? n.GetInt64() : 0)
+            );
         }
     }
 }

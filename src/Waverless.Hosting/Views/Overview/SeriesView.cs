@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Waverless.Apps;
 using Waverless.Diagnostics.Runs;
 using Waverless.Nodes;
 using Waverless.Views;
@@ -42,11 +41,7 @@ internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
 
         var (start, length) = SeriesMerge.Span(minutes, time.GetUtcNow());
         var isLong = length == RunLimits.LongStepSeconds;
-        var steps = node.Runs.GetTimeSeries(
-            start,
-            isLong,
-            CreateFilter(query["app"], query["function"])
-        );
+        var steps = node.Runs.GetTimeSeries(start, isLong, ListFilters.FunctionsOf(query));
         return new(
             ViewResponse.Of(json =>
             {
@@ -61,17 +56,6 @@ internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
         );
     }
 
-    private static Func<FunctionAddress, bool>? CreateFilter(string? app, string? function) =>
-        (app, function) switch
-        {
-            (null, null) => null,
-            (_, { } name) when name.Contains('/', StringComparison.Ordinal) => address =>
-                address.ToString() == name,
-            _ => address =>
-                (app is null || address.App == app)
-                && (function is null || address.Function == function),
-        };
-
     private static void Write(Utf8JsonWriter json, in RunStep step)
     {
         json.WriteStartObject();
@@ -81,6 +65,7 @@ internal sealed class SeriesView(Node node, TimeProvider time) : INodeView
         {
             json.WriteNumber("cpu", Math.Round(step.Process.Cpu, 4));
             json.WriteNumber("memoryBytes", step.Process.MemoryBytes);
+            json.WriteNumber("backlog", step.Process.Backlog);
         }
 
         json.WriteEndObject();

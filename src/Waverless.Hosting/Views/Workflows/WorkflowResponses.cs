@@ -10,7 +10,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
 {
     private const string Expected =
         "app, function, state (running, needsAttention, succeeded, failed, cancelled or terminated), "
-        + "after, limit (1 to 1000)";
+        + "id (its beginning), after, limit (1 to 1000)";
 
     /// <summary>Returns a page of the workflows that match the query.</summary>
     public async ValueTask<ViewResponse> ListAsync(ViewQuery query, CancellationToken ct)
@@ -178,6 +178,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             {
                 State = state,
             },
+            "id" when value.Length > 0 => query with { IdPrefix = value },
             "after" when value.Length > 0 => query with { After = value },
             "limit" when ListFilters.LimitOf(value, WorkflowQuery.PageMax) is { } limit =>
                 query with

@@ -247,25 +247,17 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Of_very_many_timers_of_a_partition_the_first_are_told()
+    public async Task The_size_of_an_app_includes_its_blobs()
     {
+        const int Bytes = 3_000_000;
         await using var node = await StartAsync();
-        var store = node.Services.GetRequiredKeyedService<IKvStore>("app");
-        var when = FunctionTimer.Every(TimeSpan.FromDays(1));
-        foreach (var part in Enumerable.Range(0, 1_001).Chunk(1_000))
-        {
-            var batch = new KvBatch();
-            foreach (var i in part)
-            {
-                batch.SetTimer(new NamedTimer($"t{i:D4}", "later", when));
-            }
+        using var film = new MemoryStream(new byte[Bytes]);
+        await node.Services.GetRequiredKeyedService<IKvStore>("app").SetBlobAsync("film", film);
 
-            Assert.True((await store.CommitAsync(batch)).IsCommitted);
-        }
+        var app = (await GetAsync(node, "kv")).GetProperty("apps")[0];
 
-        var told = await GetAsync(node, "timers?limit=1000");
-        Assert.Equal(1_000, told.GetProperty("timers").GetArrayLength());
-        Assert.False(told.TryGetProperty("next", out _));
+        Assert.Equal(1, app.GetProperty("keys").GetInt32());
+        Assert.InRange(app.GetProperty("bytes").GetInt64(), Bytes, Bytes * 1.01);
     }
 
     private static Task<WebNode> StartAsync() =>

@@ -83,6 +83,7 @@ export interface Point {
   p99Ms?: number;
   cpu?: number;
   memoryBytes?: number;
+  backlog?: number;
 }
 
 export interface Series {
@@ -188,6 +189,7 @@ export interface Content {
 export interface InvocationDetail extends Invocation {
   input?: Content;
   output?: Content;
+  stackTrace?: string;
   logs?: { time: string; level: string; text: string }[];
   redacted?: boolean;
 }
@@ -279,6 +281,7 @@ export interface DeadLetter {
   reason?: string;
   payload?: string;
   payloadBase64?: string;
+  stackTrace?: string;
   errors?: { attempt: number; at: string; error: string; reason?: string }[];
 }
 
@@ -290,6 +293,7 @@ export interface Job {
   attempts: number;
   progress?: number;
   progressText?: string;
+  stackTrace?: string;
   error?: string;
   createdAt: string;
   dueAt?: string;
@@ -312,6 +316,7 @@ export interface Workflow {
   changedAt: string;
   endedAt?: string;
   error?: string;
+  stackTrace?: string;
   history?: WorkflowStep[];
   result?: unknown;
   resultBase64?: string;
@@ -326,6 +331,7 @@ export interface WorkflowStep {
   dueAt?: string;
   child?: string;
   failedAttempts?: number;
+  stackTrace?: string;
   error?: string;
   input?: unknown;
   inputBase64?: string;
@@ -333,8 +339,16 @@ export interface WorkflowStep {
   resultBase64?: string;
 }
 
+export interface Counts {
+  states: Record<string, number>;
+  complete: boolean;
+  silent?: number[];
+}
+
 export interface Timer {
   app: string;
+  partition: number;
+  last?: { invocation: string; started: string; outcome: string };
   function: string;
   name?: string;
   schedule?: string;

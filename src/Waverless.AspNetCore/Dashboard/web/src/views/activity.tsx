@@ -114,6 +114,15 @@ function Charts(props: { app?: string; function?: string }) {
       {isAll && (
         <Chart
           {...common}
+          title="Backlog"
+          step={1}
+          format={count}
+          lines={[line('waiting events', '--violet', (point) => point.backlog, true)]}
+        />
+      )}
+      {isAll && (
+        <Chart
+          {...common}
           title="Processors"
           format={percent}
           lines={[line('in use', '--accent', (point) => point.cpu, true)]}

@@ -14,6 +14,7 @@ import { Choice, SearchField } from '../ui/fields';
 import { AppField, FunctionField } from '../ui/names';
 import { attempt } from '../ui/notices';
 import { usePointed } from '../ui/pointed';
+import { StackTrace } from '../ui/stack';
 import { Table, type Column } from '../ui/table';
 
 const names = ['app', 'function', 'key', 'error', 'parked'] as const;
@@ -257,6 +258,7 @@ function Letter({ id, onDone }: { id: string; onDone: () => void }) {
               </li>
             ))}
           </ol>
+          <StackTrace text={data.stackTrace} />
           {(data.payload ?? data.payloadBase64) !== undefined && (
             <>
               <h3>Payload</h3>

@@ -8,6 +8,7 @@ import { Needs } from '../shell/rights';
 import { Badge, Code, Empty, Facts, Missing, Panel } from '../ui/basics';
 import { bytesOf, Content } from '../ui/content';
 import { Outcome } from '../ui/outcome';
+import { StackTrace } from '../ui/stack';
 import { causeText } from './invocationtable';
 import { RunAgain } from './runagain';
 
@@ -27,6 +28,7 @@ export function InvocationPage({ id }: { id: string }) {
         {data.coldStart && <Badge>cold start</Badge>}
       </div>
       {data.error && <pre class="error-text">{data.error}</pre>}
+      <StackTrace text={data.stackTrace} />
       <Facts
         items={[
           ['Started', exact(data.started)],

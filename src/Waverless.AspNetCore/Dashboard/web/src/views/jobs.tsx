@@ -20,10 +20,12 @@ import {
 import { Content, contentOf } from '../ui/content';
 import { Detail } from '../ui/detail';
 import { ask } from '../ui/dialog';
-import { Choice } from '../ui/fields';
+import { SearchField } from '../ui/fields';
 import { AppField, FunctionField } from '../ui/names';
 import { attempt } from '../ui/notices';
 import { usePointed } from '../ui/pointed';
+import { StackTrace } from '../ui/stack';
+import { StateChoice } from '../ui/states';
 import { Table, type Column } from '../ui/table';
 
 const names = ['app', 'function', 'state'] as const;
@@ -95,14 +97,12 @@ export default function JobsView() {
             value={query('function')}
             onChange={(value) => filter(functionFilter(value))}
           />
-          <Choice
-            label="State"
-            value={query('state')}
-            options={[
-              ['', 'Any state'],
-              ...Object.keys(tones).map((state): [string, string] => [state, state]),
-            ]}
-            onChange={(state) => filter({ state })}
+          <StateChoice of="jobs" states={Object.keys(tones).map((state) => [state, state])} />
+          <SearchField
+            label="Id"
+            hint="Open a job by id"
+            value={id}
+            onChange={(text) => filter({ id: text.trim() })}
           />
         </div>
         {pages.error && <Failure error={pages.error} retry={pages.reload} />}
@@ -191,6 +191,7 @@ function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
             <>
               <h3>Error</h3>
               <pre>{data.error}</pre>
+              <StackTrace text={data.stackTrace} />
             </>
           )}
           {(data.result ?? data.resultBase64) !== undefined && (

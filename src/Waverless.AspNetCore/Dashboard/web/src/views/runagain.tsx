@@ -51,7 +51,10 @@ export function RunAgain({ entry }: { entry: InvocationDetail }) {
         <Button kind="primary" icon="play" disabled={busy} onClick={() => void run(false)}>
           Run again
         </Button>
-        <span class="muted">A dry run only shows what would be written and sent.</span>
+        <span class="muted">
+          A dry run shows what would be written and sent, and commits nothing. Effects outside the
+          store, such as HTTP requests and emails, do happen.
+        </span>
       </div>
       {error && <Failure error={error} />}
       {result && <Result {...result} />}

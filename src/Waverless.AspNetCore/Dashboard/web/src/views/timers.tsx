@@ -1,10 +1,15 @@
-import { get } from '../api/client';
+import { get, part, post } from '../api/client';
+import { can } from '../api/session';
 import type { Timer } from '../api/types';
 import { exact, none } from '../format';
 import { usePages } from '../load';
-import { filter, functionHref, query } from '../router';
+import { filter, functionHref, href, query } from '../router';
 import { Badge, Code, Empty, Failure, Panel, When } from '../ui/basics';
+import { ask } from '../ui/dialog';
+import { Choice, SearchField } from '../ui/fields';
 import { AppField } from '../ui/names';
+import { attempt } from '../ui/notices';
+import { Outcome } from '../ui/outcome';
 import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
 
@@ -16,6 +21,42 @@ const beatsPerReading = 2;
 
 const addressOf = ({ app, function: name }: Timer): string =>
   name.includes('/') ? name : `${app}/${name}`;
+
+const kinds: [string, string][] = [
+  ['', 'Timers and messages'],
+  ['manifest', 'Declared timers'],
+  ['code', 'Timers set by code'],
+  ['message', 'Delayed messages'],
+  ['workflow', 'Waits of workflows'],
+];
+
+async function runNow(timer: Timer): Promise<void> {
+  const address = addressOf(timer);
+  const sure = await ask({
+    title: `Run ${address} now?`,
+    text: 'The function runs once more. The schedule does not change.',
+    action: 'Run now',
+  });
+  if (sure) {
+    const path = `timers/${address.split('/').map(part).join('/')}/run`;
+    await attempt('The timer has fired.', () =>
+      post(path, { name: timer.name, partition: timer.partition }),
+    );
+  }
+}
+
+const action: Column<Timer> = {
+  head: 'Action',
+  width: '104px',
+  cell: (timer) =>
+    timer.schedule ? (
+      <button type="button" class="link" onClick={() => void runNow(timer)}>
+        Run now
+      </button>
+    ) : (
+      none
+    ),
+};
 
 const columns: Column<Timer>[] = [
   {
@@ -35,39 +76,71 @@ const columns: Column<Timer>[] = [
     minor: true,
     cell: (timer) => (timer.next ? exact(timer.next) : none),
   },
+  {
+    head: 'Last run',
+    width: '124px',
+    minor: true,
+    cell: ({ last }) =>
+      last ? (
+        <a href={href(['invocations', last.invocation])} title={exact(last.started)}>
+          <Outcome outcome={last.outcome} />
+        </a>
+      ) : (
+        none
+      ),
+  },
 ];
 
 export default function TimersView() {
-  const app = query('app');
+  const [app, kind, text] = [query('app'), query('kind'), query('text')];
   const { isPointed, handlers } = usePointed();
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<{ timers: Timer[]; next?: string }>('timers', { app, after }, signal);
+      const page = await get<{ timers: Timer[]; next?: string }>(
+        'timers',
+        { app, kind, text, after },
+        signal,
+      );
       return { items: page.timers, next: page.next };
     },
-    [app],
+    [app, kind, text],
     isPointed ? 0 : beatsPerReading,
   );
   return (
-    <Panel
-      title="Next runs"
-      actions={<AppField value={app} onChange={(value) => filter({ app: value })} />}
-    >
+    <Panel title="Next runs">
+      <div class="filters" role="search" aria-label="Filters">
+        <AppField value={app} onChange={(value) => filter({ app: value })} />
+        <Choice
+          label="Kind"
+          value={kind}
+          options={kinds}
+          onChange={(value) => filter({ kind: value })}
+        />
+        <SearchField
+          label="Function or name"
+          value={text}
+          onChange={(value) => filter({ text: value })}
+        />
+      </div>
       {pages.error && <Failure error={pages.error} retry={pages.reload} />}
       {pages.rows.length > 0 ? (
         <div {...handlers}>
           <Table
             caption="Timers"
-            columns={columns}
+            columns={can('operate') ? [...columns, action] : columns}
             rows={pages.rows}
-            rowKey={(timer) => `${addressOf(timer)}|${timer.name}|${timer.next}|${timer.kind}`}
+            rowKey={(timer) =>
+              `${addressOf(timer)}|${timer.partition}|${timer.name}|${timer.next}|${timer.kind}`
+            }
             onEnd={pages.loadMore}
           />
         </div>
       ) : (
         !pages.loading &&
         !pages.error && (
-          <Empty title={app ? `No timers in ${app}` : 'No timers'}>
+          <Empty
+            title={kind || text ? 'No matching timers' : app ? `No timers in ${app}` : 'No timers'}
+          >
             Timers are declared in manifests or set by code.
           </Empty>
         )

@@ -10,6 +10,7 @@ import { Content, contentOf } from '../ui/content';
 import { Detail } from '../ui/detail';
 import { ask, Dialog } from '../ui/dialog';
 import { attempt } from '../ui/notices';
+import { StackTrace } from '../ui/stack';
 import { Table, type Column } from '../ui/table';
 
 export const states: Record<Workflow['state'], [tone: Tone, text: string]> = {
@@ -122,6 +123,7 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
             <>
               <h3>Error</h3>
               <pre>{data.error}</pre>
+              <StackTrace text={data.stackTrace} />
             </>
           )}
           <h3>Steps</h3>
@@ -214,6 +216,7 @@ function StepDetail({ step, onRetry }: { step: WorkflowStep; onRetry?: () => voi
         ]}
       />
       {step.error && <pre>{step.error}</pre>}
+      <StackTrace text={step.stackTrace} />
       {hasInput && (
         <>
           <h3>Input of the step</h3>

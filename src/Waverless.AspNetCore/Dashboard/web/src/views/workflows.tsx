@@ -4,13 +4,14 @@ import { none } from '../format';
 import { usePages } from '../load';
 import { filter, functionFilter, query } from '../router';
 import { Empty, Failure, Panel, When } from '../ui/basics';
-import { Choice } from '../ui/fields';
+import { SearchField } from '../ui/fields';
 import { AppField, FunctionField } from '../ui/names';
 import { usePointed } from '../ui/pointed';
+import { StateChoice } from '../ui/states';
 import { Table, type Column } from '../ui/table';
 import { State, states, WorkflowDetail } from './workflow';
 
-const names = ['app', 'function', 'state'] as const;
+const names = ['app', 'function', 'state', 'find'] as const;
 
 const open = (workflow: Workflow) => filter({ of: workflow.function, id: workflow.id });
 
@@ -41,7 +42,7 @@ const beatsPerReading = 1;
 export default function WorkflowsView() {
   const { isPointed, handlers } = usePointed();
   const filters = Object.fromEntries(
-    names.map((name) => [name, query(name)]).filter(([, value]) => value),
+    names.map((name) => [name === 'find' ? 'id' : name, query(name)]).filter(([, value]) => value),
   ) as Record<string, string>;
   const [id, of] = [query('id'), query('of')];
   const pages = usePages(
@@ -67,14 +68,15 @@ export default function WorkflowsView() {
             value={query('function')}
             onChange={(value) => filter(functionFilter(value))}
           />
-          <Choice
-            label="State"
-            value={query('state')}
-            options={[
-              ['', 'Any state'],
-              ...Object.entries(states).map(([state, [, text]]): [string, string] => [state, text]),
-            ]}
-            onChange={(state) => filter({ state })}
+          <StateChoice
+            of="workflows"
+            states={Object.entries(states).map(([state, [, text]]) => [state, text])}
+          />
+          <SearchField
+            label="Id"
+            hint="Id begins with"
+            value={query('find')}
+            onChange={(find) => filter({ find })}
           />
         </div>
         {pages.error && <Failure error={pages.error} retry={pages.reload} />}

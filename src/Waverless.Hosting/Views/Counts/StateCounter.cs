@@ -1,0 +1,151 @@
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Kv;
+using Waverless.Nodes;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Counts the stored statuses of one kind in this node's partitions. Thread-safe.</summary>
+/// <remarks>
+/// Counting reads every status, so that commits need not maintain counters. The result of a large count
+/// is reused for a time that grows with its size, which keeps the load on the store constant.
+/// </remarks>
+internal sealed class StateCounter(
+    StatusKind kind,
+    Node node,
+    TimeProvider time,
+    CancellationToken stopping
+)
+{
+    /// <summary>Maximum number of statuses that are counted again for each request.</summary>
+    public const int UncachedMax = 1_000;
+
+    /// <summary>Number of statuses for which a result is reused for one second.</summary>
+    private const double StatusesPerSecond = 10_000;
+
+    /// <summary>Time for which a change of state counts as recent.</summary>
+    private static readonly TimeSpan RecentInterval = TimeSpan.FromDays(1);
+
+    private readonly Lock _lock = new();
+    private Task _counting = Task.CompletedTask;
+    private volatile StateCounts? _latest;
+    private long _countedAt;
+
+    public StatusKind Kind => kind;
+
+    /// <summary>
+    /// Returns the counts. Null if the first count does not end within <paramref name="timeout"/>.
+    /// </summary>
+    public async ValueTask<StateCounts?> ReadAsync(TimeSpan timeout, CancellationToken ct)
+    {
+        var counting = CountIfOutdated();
+        if (_latest is not { Total: > UncachedMax })
+        {
+            // The node's health reports a failed count.
+            await counting
+                .WaitAsync(timeout, time, ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+        }
+
+        return _latest;
+    }
+
+    private Task CountIfOutdated()
+    {
+        lock (_lock)
+        {
+            var isCurrent =
+                _latest is { Total: > UncachedMax and var total }
+                && time.GetElapsedTime(_countedAt).TotalSeconds < total / StatusesPerSecond;
+            if (_counting.IsCompleted && !isCurrent)
+            {
+                _counting = Task.Run(CountAsync, stopping);
+                node.Health.Observe(_counting, $"counting {kind.Name}");
+            }
+
+            return _counting;
+        }
+    }
+
+    private async Task CountAsync()
+    {
+        var counts = new StateCounts(time.GetUtcNow());
+        foreach (var app in node.Catalog.Current.Apps.Values.Select(app => app.Manifest))
+        {
+            for (var number = 0; number < app.Partitions; number++)
+            {
+                var partition = new PartitionId(app.Name, number);
+                try
+                {
+                    if (node.Cluster?.Homes.IsServed(partition) != false)
+                    {
+                        await AddAsync(counts, partition);
+                    }
+                }
+                catch (StorageException)
+                {
+                    counts.IsComplete = false;
+                }
+            }
+        }
+
+        lock (_lock)
+        {
+            (_latest, _countedAt) = (counts, time.GetTimestamp());
+        }
+    }
+
+    private async Task AddAsync(StateCounts counts, PartitionId partition)
+    {
+        var range = KvRange.Prefix(kind.Prefix);
+        while (true)
+        {
+            stopping.ThrowIfCancellationRequested();
+            var page = await node.Engine.ScanAsync(partition, range, ReadOptions.System, stopping);
+            foreach (var entry in page.Entries)
+            {
+                if (kind.Read(partition, entry) is var (function, state, changedAt))
+                {
+                    counts.Add(function, state, counts.CountedAt - changedAt < RecentInterval);
+                }
+            }
+
+            if (page.Next is not { } next)
+            {
+                return;
+            }
+
+            range = range.ContinueAt(next);
+        }
+    }
+}
+
+/// <summary>Numbers of workflows or jobs by function and state.</summary>
+/// <param name="countedAt">Time at which counting began.</param>
+internal sealed class StateCounts(DateTimeOffset countedAt)
+{
+    private readonly Dictionary<(FunctionAddress, string), (long All, long Recent)> _counts = [];
+
+    public DateTimeOffset CountedAt => countedAt;
+
+    /// <summary>False if a partition could not be read.</summary>
+    public bool IsComplete { get; set; } = true;
+
+    public long Total { get; private set; }
+
+    public void Add(FunctionAddress function, string state, bool isRecent)
+    {
+        var (all, recent) = _counts.GetValueOrDefault((function, state));
+        _counts[(function, state)] = (all + 1, recent + (isRecent ? 1 : 0));
+        Total++;
+    }
+
+    /// <summary>
+    /// Returns the counts of a state by function: all, and those that changed within the last day.
+    /// </summary>
+    public IEnumerable<(FunctionAddress Function, long All, long Recent)> Of(string state) =>
+        _counts
+            .Where(item => item.Key.Item2 == state)
+            .Select(item => (item.Key.Item1, item.Value.All, item.Value.Recent));
+}

@@ -1,0 +1,53 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Describes how the statuses of workflows or of jobs are stored.</summary>
+/// <param name="Name">Name of the list in the management API.</param>
+/// <param name="Prefix">Prefix of the keys in the system area.</param>
+/// <param name="States">Names of all states.</param>
+/// <param name="Read">Reads a stored status. Returns null if it is malformed.</param>
+internal sealed record StatusKind(
+    string Name,
+    string Prefix,
+    IReadOnlyList<string> States,
+    Func<PartitionId, KvEntry, StoredState?> Read
+)
+{
+    public static StatusKind Workflows { get; } =
+        new(
+            "workflows",
+            WorkflowRecords.Prefix,
+            [.. Enum.GetValues<WorkflowState>().Select(WorkflowStatusJson.NameOf)],
+            (partition, entry) =>
+                WorkflowScan.Read(partition, entry) is { } found
+                    ? new(found.Function, WorkflowStatusJson.NameOf(found.State), found.ChangedAt)
+                    : null
+        );
+
+    public static StatusKind Jobs { get; } =
+        new(
+            "jobs",
+            Encoding.UTF8.GetString(JobRecords.Prefix),
+            [.. Enum.GetValues<JobState>().Select(JobStatusJson.NameOf)],
+            (partition, entry) =>
+                JobScan.Read(partition, entry) is { } job
+                    ? new(
+                        job.Function,
+                        JobStatusJson.NameOf(job.State),
+                        job.EndedAt ?? job.CreatedAt
+                    )
+                    : null
+        );
+}
+
+/// <summary>The state of a workflow or a job, with its name in the management API.</summary>
+internal readonly record struct StoredState(
+    FunctionAddress Function,
+    string State,
+    DateTimeOffset ChangedAt
+);

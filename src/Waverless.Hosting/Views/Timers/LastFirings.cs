@@ -1,0 +1,108 @@
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Timers;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>
+/// Finds the latest invocation of each timer in this node's history. Each search reads only the entries
+/// since the previous search. Thread-safe.
+/// </summary>
+internal sealed class LastFirings(InvocationHistory? history, int capacity = LastFirings.TimersMax)
+{
+    /// <summary>Maximum number of timers whose latest invocation is kept in memory.</summary>
+    public const int TimersMax = 10_000;
+
+    /// <summary>Entries reach the history slightly out of order, so consecutive searches overlap.</summary>
+    private const long OverlapMicros = 10_000_000;
+
+    private readonly Dictionary<(PartitionId, string Function, string Name), Firing> _firings = [];
+    private long _newestMicros;
+
+    /// <summary>Returns the latest invocation of a timer. Null if none is known.</summary>
+    public Firing? Find(PartitionId partition, string function, string name)
+    {
+        lock (_firings)
+        {
+            return _firings.GetValueOrDefault((partition, function, name));
+        }
+    }
+
+    /// <summary>Reads the invocations that have ended since the previous call.</summary>
+    public async ValueTask UpdateAsync()
+    {
+        if (history is null)
+        {
+            return;
+        }
+
+        var filter = new HistoryFilter
+        {
+            Trigger = TriggerKind.Timer,
+            SinceMicros = Math.Max(0, Volatile.Read(ref _newestMicros) - OverlapMicros),
+            Limit = HistoryLimits.PageMax,
+        };
+        long? newest = null;
+        while (await history.ListAsync(filter) is { Entries: [var first, ..] } page)
+        {
+            newest ??= first.StartedMicros + first.DurationMicros;
+            Add(page.Entries);
+            if (page.IsLast)
+            {
+                break;
+            }
+
+            filter = filter with { After = HistoryCursor.Of(page.Entries[^1]) };
+        }
+
+        if (newest is { } micros)
+        {
+            Volatile.Write(ref _newestMicros, micros);
+        }
+    }
+
+    private void Add(IEnumerable<HistoryEntry> entries)
+    {
+        lock (_firings)
+        {
+            foreach (var entry in entries)
+            {
+                if (TimerFiring.Decode(entry.Cause.Key.Span) is not { } fired)
+                {
+                    continue;
+                }
+
+                var partition = new PartitionId(entry.Function.App, entry.Partition);
+                var timer = (partition, entry.Function.Function, fired.Name);
+                if (
+                    !_firings.TryGetValue(timer, out var known)
+                    || known.StartedMicros < entry.StartedMicros
+                    || (known.StartedMicros == entry.StartedMicros && known.Attempt < entry.Attempt)
+                )
+                {
+                    _firings[timer] = new(
+                        entry.Id,
+                        entry.StartedMicros,
+                        entry.Attempt,
+                        entry.Outcome
+                    );
+                }
+            }
+
+            var oldest = _firings.OrderBy(item => item.Value.StartedMicros);
+            foreach (var (timer, _) in oldest.Take(_firings.Count - capacity).ToList())
+            {
+                _firings.Remove(timer);
+            }
+        }
+    }
+
+    /// <summary>An invocation that a timer has started.</summary>
+    public sealed record Firing(
+        HistoryId Id,
+        long StartedMicros,
+        int Attempt,
+        InvocationStatus Outcome
+    );
+}
