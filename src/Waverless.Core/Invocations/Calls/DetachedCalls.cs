@@ -84,7 +84,8 @@ internal sealed class DetachedCalls(
         );
         if (
             request.IdempotencyKey is not null
-            && IdempotencyRequest.Of(request, home, read.Payload).Validate(function) is { } refused
+            && IdempotencyRequest.Of(function, request, home, read.Payload).Validate(function)
+                is { } refused
         )
         {
             return new DetachedCall(default, refused);

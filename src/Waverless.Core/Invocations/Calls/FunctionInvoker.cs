@@ -385,7 +385,7 @@ internal sealed partial class FunctionInvoker(
             ? RunRoot(function, root, now, ct)
             : RunIdempotentAsync(
                 function,
-                IdempotencyRequest.Of(request, root.Home, payload),
+                IdempotencyRequest.Of(function, request, root.Home, payload),
                 root,
                 deadline,
                 ct

@@ -28,13 +28,14 @@ internal readonly record struct IdempotencyRequest(
     public bool IsHttp { get; private init; }
 
     public static IdempotencyRequest Of(
+        DeployedFunction function,
         InvocationRequest request,
         PartitionId home,
         Payload payload
     ) =>
         new(home, PrincipalOf(request), request.IdempotencyKey!, payload)
         {
-            Query = MethodOf(request) is { } method
+            Query = MethodOf(function, request) is { } method
                 ? $"{method}\n{InputOf(request)}"
                 : InputOf(request),
             IsHttp = request.Trigger == TriggerKind.Http,
@@ -75,8 +76,8 @@ internal readonly record struct IdempotencyRequest(
     /// Returns the method of a request if it differs from that of the function's first trigger with a
     /// body. Otherwise null, so that the keys of earlier releases still match.
     /// </summary>
-    private static string? MethodOf(InvocationRequest request) =>
-        request is { HttpMethod: "POST" or "PUT" or "PATCH" or "DELETE", Target: { } function }
+    private static string? MethodOf(DeployedFunction function, InvocationRequest request) =>
+        request.HttpMethod is "POST" or "PUT" or "PATCH" or "DELETE"
         && function.Manifest.Http.FirstOrDefault(http => http.Verb != HttpVerb.Get)?.Method
             != request.HttpMethod
             ? request.HttpMethod
