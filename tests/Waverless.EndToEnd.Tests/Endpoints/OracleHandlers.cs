@@ -266,6 +266,10 @@ public static class OracleHandlers
         [FromBody(EmptyBodyBehavior = EmptyBodyBehavior.Allow)] Parcel parcel
     ) => Show(parcel);
 
+    [HttpTrigger(Post)]
+    public static string EmptyBodyInGroup([AsParameters] Delivery delivery) =>
+        Show(delivery.Parcel);
+
     [HttpTrigger("routed_form", Post), RequireAntiforgeryToken(false)]
     public static string RoutedForm([FromForm] string a) => Show(a);
 
@@ -345,6 +349,10 @@ public readonly record struct Grams(double Value)
 public sealed record Search(string? A, [property: FromHeader(Name = "A")] string? Trace, int B = 1);
 
 public readonly record struct Shipment(int Id, Parcel Parcel, CancellationToken Ct);
+
+public sealed record Delivery(
+    [property: FromBody(EmptyBodyBehavior = EmptyBodyBehavior.Allow)] Parcel Parcel
+);
 
 public sealed class Paging
 {

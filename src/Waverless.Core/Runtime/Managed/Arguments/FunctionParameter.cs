@@ -25,17 +25,20 @@ internal sealed record FunctionParameter(
         Declaration.HasDefaultValue || Nullability is NullabilityState.Nullable || AllowsEmptyBody;
 
     /// <summary>Whether the parameter has <c>[FromBody(EmptyBodyBehavior = Allow)]</c>.</summary>
-    private bool AllowsEmptyBody =>
-        Declaration
-            .GetCustomAttributesData()
-            .SelectMany(attribute => attribute.NamedArguments)
-            .Any(argument => argument is { MemberName: "EmptyBodyBehavior", TypedValue.Value: 1 });
+    public bool AllowsEmptyBody { get; init; } =
+        HasEmptyBodyBehavior(Declaration.GetCustomAttributesData());
 
     /// <summary>
     /// Default value of the parameter. Null if there is none, or if it is the default value of a
     /// value type.
     /// </summary>
     public object? Default => Declaration.HasDefaultValue ? Declaration.DefaultValue : null;
+
+    /// <summary>Returns whether one of the attributes allows an empty body.</summary>
+    public static bool HasEmptyBodyBehavior(IEnumerable<CustomAttributeData> attributes) =>
+        attributes
+            .SelectMany(attribute => attribute.NamedArguments)
+            .Any(argument => argument is { MemberName: "EmptyBodyBehavior", TypedValue.Value: 1 });
 
     /// <summary>Returns the parameters of a delegate in order.</summary>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]

@@ -91,6 +91,9 @@ internal sealed class ParameterGroup
         return FunctionParameter.Of(parameter.ParameterType, parameter) with
         {
             Declaration = described,
+            AllowsEmptyBody = FunctionParameter.HasEmptyBodyBehavior(
+                parameter.CustomAttributes.Concat(property?.CustomAttributes ?? [])
+            ),
         };
     }
 
@@ -105,5 +108,8 @@ internal sealed class ParameterGroup
                 null
             ),
             new NullabilityInfoContext().Create(property).WriteState
-        );
+        )
+        {
+            AllowsEmptyBody = FunctionParameter.HasEmptyBodyBehavior(property.CustomAttributes),
+        };
 }
