@@ -55,7 +55,8 @@ public sealed class StateCountTests
                     $"{alert.GetProperty("code")}".StartsWith("workflows", StringComparison.Ordinal)
                 )
                 .Select(alert =>
-                    $"{alert.GetProperty("severity")} {alert.GetProperty("code")} {alert.GetProperty("count")}"
+                    $"{alert.GetProperty("severity")} {alert.GetProperty("code")} "
+                    + alert.GetProperty("count")
                 )
         );
         Assert.Equal("problem", finding.GetProperty("status").GetString());
