@@ -47,9 +47,9 @@ public sealed class WaverlessOptions
     public long BacklogMax { get; set; } = 100_000;
 
     /// <summary>
-    /// Maximum total size in bytes of the request bodies that the node holds in memory. At this limit,
-    /// calls with a body of more than 64 KiB are rejected with <c>Overloaded</c>. A single body may
-    /// exceed the limit.
+    /// Maximum total size in bytes of the request and response bodies that the node holds in memory. At
+    /// this limit, calls with a body of more than 64 KiB are rejected with <c>Overloaded</c>. A single
+    /// body may exceed the limit.
     /// </summary>
     /// <value>Default: null, an eighth of the memory that the .NET heap may use. At least 0.</value>
     public long? BufferedBytesMax { get; set; }

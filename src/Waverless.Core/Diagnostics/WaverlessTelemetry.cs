@@ -85,7 +85,7 @@ public static class WaverlessTelemetry
     /// <summary>Gauge in bytes: memory of the container or machine.</summary>
     public const string MemoryLimit = "waverless.node.memory.limit";
 
-    /// <summary>Gauge in bytes: request bodies of more than 64 KiB that are in memory.</summary>
+    /// <summary>Gauge in bytes: request and response bodies of more than 64 KiB that are in memory.</summary>
     public const string BufferedBytes = "waverless.node.memory.buffered";
 
     /// <summary>

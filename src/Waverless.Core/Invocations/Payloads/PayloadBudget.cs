@@ -31,7 +31,7 @@ internal sealed class PayloadBudget
                 WaverlessTelemetry.BufferedBytes,
                 () => Bytes,
                 "By",
-                "Size of the large request bodies in memory."
+                "Size of the large request and response bodies in memory."
             );
     }
 
