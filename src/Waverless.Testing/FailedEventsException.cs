@@ -27,6 +27,10 @@ public sealed class FailedEventsException : Exception
             text.Append($"\n  {letter.Function}, attempt {letter.Record.Attempt}");
             text.Append(letter.IsParked ? " (parked): " : ": ");
             text.Append(letter.Record.LastError);
+            if (letter.StackTrace is { } trace)
+            {
+                text.Append("\n    ").Append(trace.ReplaceLineEndings("\n    "));
+            }
         }
 
         return text.Append(

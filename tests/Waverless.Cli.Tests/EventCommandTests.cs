@@ -14,6 +14,7 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
         var first = await BreakAsync("a");
         var shown = (await node.Tool.RunAsync("deadletters", "show", first)).Ends(ExitCode.Ok).Out;
         Assert.Contains("It is broken.", shown, StringComparison.Ordinal);
+        Assert.Matches(@"stack trace:\s+System\.\w+Exception: It is broken\.\s+at ", shown);
 
         (await node.Tool.RunAsync("deadletters", "replay", first)).Ends(ExitCode.Ok);
         (await node.Tool.RunAsync("wait", "quiet")).Ends(ExitCode.Ok);

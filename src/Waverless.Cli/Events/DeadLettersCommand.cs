@@ -174,5 +174,6 @@ internal static class DeadLettersCommand
         }
 
         output.Table(errors);
+        output.StackTrace(letter);
     }
 }

@@ -75,6 +75,7 @@ internal static class JobsCommand
                     "result",
                     "resultBase64"
                 );
+                run.Output.StackTrace(job);
             }
         );
     }

@@ -67,6 +67,7 @@ internal static class HistoryCommand
             "error",
             "trace"
         );
+        run.Output.StackTrace(entry);
         Show(run.Output, "input", entry);
         Show(run.Output, "output", entry);
         foreach (var line in entry.List("logs"))

@@ -112,6 +112,16 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
         }
     }
 
+    /// <summary>Prints the stack trace of a failure under a heading, if the object has one.</summary>
+    public void StackTrace(JsonElement json, string heading = "stack trace")
+    {
+        if (json.Text("stackTrace") is { } trace)
+        {
+            Line(new Phrase(heading + ":", Tone.Quiet));
+            Text(trace.ReplaceLineEndings("\n").TrimEnd());
+        }
+    }
+
     /// <summary>
     /// Copies content to the output. A terminal receives text with escaped control characters and a
     /// final line break. A file or another program receives the unchanged bytes.

@@ -97,6 +97,7 @@ internal static class WorkflowsCommand
                     "resultBase64"
                 );
                 run.Output.Table(StepsOf(workflow));
+                ShowStackTraces(run.Output, workflow);
             }
         );
 
@@ -278,6 +279,24 @@ internal static class WorkflowsCommand
         }
 
         return table;
+    }
+
+    private static void ShowStackTraces(CommandOutput output, JsonElement workflow)
+    {
+        // The workflow's stack trace contains that of the step which made it fail.
+        var own = workflow.Text("stackTrace") ?? "";
+        foreach (var step in workflow.List("history"))
+        {
+            if (
+                step.Text("stackTrace") is { } trace
+                && !own.Contains(trace, StringComparison.Ordinal)
+            )
+            {
+                output.StackTrace(step, $"stack trace of step {step.Text("step")}");
+            }
+        }
+
+        output.StackTrace(workflow);
     }
 
     private static TextTable StepsOf(JsonElement workflow)

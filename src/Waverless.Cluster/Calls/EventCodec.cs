@@ -88,6 +88,11 @@ internal static class EventCodec
             wire.Error = error;
         }
 
+        if (outcome.Result.StackTrace is { } trace)
+        {
+            wire.StackTrace = trace;
+        }
+
         if (
             isJob && outcome is { CompletionCommitted: false, Result: { IsCompleted: true } result }
         )
@@ -113,6 +118,7 @@ internal static class EventCodec
         )
         {
             Head = head,
+            StackTrace = wire.HasStackTrace ? wire.StackTrace : null,
         };
         return new FunctionOutcome(result, wire.Ended, wire.Conflict);
     }

@@ -237,8 +237,8 @@ internal sealed class EventRequests(
         );
         var call = new FunctionCall(invocation, null, null, ct, Claim: claim);
         var outcome = await StartAsync(function, call);
-        return outcome.Result.IsCompleted && window?.FailureAt(0) is { } why
-            ? new FunctionOutcome(InvocationResult.Fail(InvocationStatus.Failed, why), false)
+        return outcome.Result.IsCompleted && window?.FailureAt(0) is { } failure
+            ? new FunctionOutcome(failure, false)
             : outcome;
     }
 

@@ -97,7 +97,7 @@ internal sealed class DeadLetterRequests(IDeadLetters letters)
                 withoutPayload
                     ? letter with
                     {
-                        Record = letter.Record with { Payload = default },
+                        Record = letter.Record with { Payload = default, StackTrace = null },
                     }
                     : letter
             );

@@ -95,6 +95,11 @@ public sealed record EventRecord
     /// </summary>
     public ImmutableArray<EventError> Errors { get; init; } = [];
 
+    /// <summary>
+    /// Full text of the exception that caused the last of the <see cref="Errors"/>. Null if there is none.
+    /// </summary>
+    internal string? StackTrace { get; init; }
+
     private byte VersionNeeded =>
         Trace.Text is not null ? VersionWithTraceState
         : Flags != EventFlags.None || !Errors.IsEmpty ? VersionWithErrors
@@ -114,7 +119,7 @@ public sealed record EventRecord
                 bytes += Leb128.Length(source.Revision) + Leb128.Length((ulong)source.Ordinal);
             }
 
-            bytes += VersionNeeded > Version ? EventErrors.Bytes(Errors) : 0;
+            bytes += VersionNeeded > Version ? EventErrors.Bytes(Errors, StackTrace) : 0;
             return Trace.Text is { } state ? bytes + PrefixedBytes(Utf8Bytes(state)) : bytes;
         }
     }
@@ -151,8 +156,8 @@ public sealed record EventRecord
 
         if (VersionNeeded > Version)
         {
-            EventErrors.Write(rest, Errors);
-            rest = rest[EventErrors.Bytes(Errors)..];
+            EventErrors.Write(rest, Errors, StackTrace);
+            rest = rest[EventErrors.Bytes(Errors, StackTrace)..];
         }
 
         if (Trace.Text is { } state)
@@ -209,6 +214,7 @@ public sealed record EventRecord
         }
 
         var errors = ImmutableArray<EventError>.Empty;
+        string? stackTrace = null;
         var traceState = ReadOnlySpan<byte>.Empty;
         var rest = encoded[FixedBytes..];
         if (
@@ -218,7 +224,7 @@ public sealed record EventRecord
             || !Leb128.TryReadBytes(ref rest, out var lastError)
             || !Leb128.TryReadBytes(ref rest, out var sourceApp)
             || !TryReadSource(ref rest, TextOf(sourceApp), out var source)
-            || (encoded[0] != Version && !EventErrors.TryRead(ref rest, out errors))
+            || (encoded[0] != Version && !EventErrors.TryRead(ref rest, out errors, out stackTrace))
             || (
                 encoded[0] == VersionWithTraceState
                 && !Leb128.TryReadBytes(ref rest, out traceState)
@@ -244,6 +250,7 @@ public sealed record EventRecord
             Source = source,
             Flags = encoded[0] == Version ? EventFlags.None : (EventFlags)encoded[FlagsOffset],
             Errors = errors,
+            StackTrace = stackTrace,
         };
     }
 

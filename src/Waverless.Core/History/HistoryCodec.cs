@@ -16,6 +16,8 @@ namespace Waverless.History;
 /// invocation, error and the event's app.
 /// 3. The event's partition, revision and ordinal, unless the event's app is empty.
 /// 4. The input, the output and the log lines.
+/// The error is an <see cref="AnnotatedText"/> with the stack trace, and a log line is one with its
+/// category.
 /// </remarks>
 internal static class HistoryCodec
 {
@@ -36,7 +38,7 @@ internal static class HistoryCodec
         to.WriteText(cause.Path);
         to.WriteText(cause.Caller?.ToString());
         to.WriteText(cause.ReplayOf?.ToString());
-        to.WriteText(entry.Error);
+        to.WriteText(entry.Error, entry.StackTrace);
         to.WriteText(cause.Event?.Source.App);
         if (cause.Event is { } source)
         {
@@ -52,7 +54,7 @@ internal static class HistoryCodec
         {
             to.WriteNumber((ulong)line.AfterMicros);
             to.WriteByte((byte)line.Level);
-            to.WriteText(line.Text);
+            to.WriteText(line.Text, line.Category);
         }
 
         return to.ToArray();
@@ -77,7 +79,7 @@ internal static class HistoryCodec
             || function is null
             || !Leb128.TryReadBytes(ref rest, out var key)
             || !TryReadText(ref rest, out var version)
-            || !TryReadCause(ref rest, key, out var cause, out var error)
+            || !TryReadCause(ref rest, key, out var cause, out var error, out var stackTrace)
             || !TryReadPayload(ref rest, out var input)
             || !TryReadPayload(ref rest, out var output)
             || !TryReadLines(ref rest, out var lines)
@@ -101,7 +103,8 @@ internal static class HistoryCodec
             IsRedacted = head.IsRedacted,
             IsMasked = head.IsMasked,
             Outcome = head.Outcome,
-            Error = error,
+            Error = error.Length == 0 ? null : error,
+            StackTrace = stackTrace,
             Trace = head.Trace,
             Span = head.Span,
             Input = input,
@@ -114,17 +117,18 @@ internal static class HistoryCodec
         scoped ref ReadOnlySpan<byte> rest,
         ReadOnlySpan<byte> key,
         out HistoryCause cause,
-        out string? error
+        out string error,
+        out string? stackTrace
     )
     {
         cause = default;
-        error = null;
+        (error, stackTrace) = ("", null);
         if (
             !TryReadText(ref rest, out var method)
             || !TryReadText(ref rest, out var path)
             || !TryReadText(ref rest, out var caller)
             || !TryReadText(ref rest, out var replayOf)
-            || !TryReadText(ref rest, out error)
+            || !AnnotatedText.TryRead(ref rest, out error, out stackTrace)
             || !TryReadText(ref rest, out var eventApp)
             || !EventRecord.TryReadSource(ref rest, eventApp, out var source)
         )
@@ -188,12 +192,12 @@ internal static class HistoryCodec
 
             var level = (LogLevel)rest[0];
             rest = rest[1..];
-            if (!TryReadText(ref rest, out var text))
+            if (!AnnotatedText.TryRead(ref rest, out var text, out var category))
             {
                 return false;
             }
 
-            lines.Add(new HistoryLine((long)after, level, text ?? ""));
+            lines.Add(new HistoryLine((long)after, level, text, category));
         }
 
         return rest.IsEmpty;

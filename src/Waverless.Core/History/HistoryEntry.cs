@@ -46,6 +46,9 @@ internal sealed record HistoryEntry
     /// </summary>
     public string? Error { get; init; }
 
+    /// <summary>Full text of the exception that caused the failure. Null if there is none.</summary>
+    public string? StackTrace { get; init; }
+
     /// <summary>Trace id and parent span.</summary>
     public TraceRef Trace { get; init; }
 

@@ -14,6 +14,15 @@ internal static class HistoryLimits
     /// </summary>
     public const int LinesMax = 64;
 
+    /// <summary>Maximum number of characters that are stored for the category of a log line.</summary>
+    public const int CategoryCharsMax = 256;
+
+    /// <summary>
+    /// Number of invocations per second whose loggers are observed, for a function that has neither
+    /// logged nor used a service so far.
+    /// </summary>
+    public const int ObservedPerSecond = 100;
+
     /// <summary>
     /// Number of successful invocations per function and second that are always stored.
     /// </summary>

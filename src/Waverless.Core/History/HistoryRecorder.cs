@@ -65,7 +65,7 @@ internal sealed class HistoryRecorder(
         queue.Add(HistoryCodec.Encode(EntryOf(end, failure)));
     }
 
-    private HistoryEntry EntryOf(in InvocationEnd end, string? failure)
+    private HistoryEntry EntryOf(in InvocationEnd end, InvocationResult? failure)
     {
         var (function, call, result) = (end.Function, end.Call, end.Result);
         var micros = (long)end.Micros;
@@ -87,7 +87,7 @@ internal sealed class HistoryRecorder(
             ref isMasked
         );
         var output = HistoryPayload.OfResponse(result, isFull ? function.Sensitive : null, secrets);
-        failure = failure is null ? null : secrets?.Mask(failure) ?? failure;
+        var ended = failure ?? result;
         return new HistoryEntry
         {
             Id = IdOf(call),
@@ -100,8 +100,9 @@ internal sealed class HistoryRecorder(
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,
             IsCold = end.IsCold,
-            Outcome = failure is null ? result.Status : InvocationStatus.Failed,
-            Error = isFull ? failure ?? result.Error : null,
+            Outcome = ended.Status,
+            Error = isFull ? ended.Error : null,
+            StackTrace = isFull ? ended.StackTrace : null,
             Trace = end.Trace with { Span = call.Trace.Span },
             Span = end.Trace.Span,
             Input = isFull ? input : input.Redacted(),

@@ -20,9 +20,48 @@ internal sealed class HistorySampler(long ticksPerSecond)
     private int _slow;
     private int _skipped;
     private double _p99Ticks;
+    private long _observedUntil = long.MinValue;
+    private int _observed;
+    private bool _mayLog;
 
     /// <summary>Estimated 99th percentile of the run time, in ticks.</summary>
     public double P99Ticks => _p99Ticks;
+
+    /// <summary>Records that the function has logged, or has used services that can log.</summary>
+    public void ExpectLogs()
+    {
+        // Avoids a write, which would take the cache line from other processors.
+        if (!_mayLog)
+        {
+            _mayLog = true;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether to collect the lines that an invocation writes to loggers. This allocates an
+    /// execution context, so a function that is not known to log is only sampled.
+    /// </summary>
+    /// <param name="now">Start time in ticks.</param>
+    public bool ShouldObserveLogs(long now)
+    {
+        if (_mayLog)
+        {
+            return true;
+        }
+
+        if (now >= _observedUntil)
+        {
+            (_observedUntil, _observed) = (now + ticksPerSecond, 0);
+        }
+
+        if (_observed >= HistoryLimits.ObservedPerSecond)
+        {
+            return false;
+        }
+
+        _observed++;
+        return true;
+    }
 
     /// <summary>
     /// Counts a successful invocation. Returns whether to store it in the history.

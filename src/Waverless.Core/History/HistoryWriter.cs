@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Text;
 using Waverless.Binary;
 
 namespace Waverless.History;
@@ -46,7 +45,9 @@ internal sealed class HistoryWriter
     /// <summary>
     /// Writes a string, truncated to the maximum length. Null is written as an empty string.
     /// </summary>
-    public void WriteText(string? text)
+    /// <param name="text">The string.</param>
+    /// <param name="note">Stored after the string, without truncation. Null for none.</param>
+    public void WriteText(string? text, string? note = null)
     {
         var kept = text.AsSpan();
         if (kept.Length > HistoryLimits.TextCharsMax)
@@ -56,9 +57,8 @@ internal sealed class HistoryWriter
             kept = kept[..(HistoryLimits.TextCharsMax - (half ? 1 : 0))];
         }
 
-        var length = Encoding.UTF8.GetByteCount(kept);
-        WriteNumber((ulong)length);
-        _buffer.Advance(Encoding.UTF8.GetBytes(kept, _buffer.GetSpan(length)));
+        var to = _buffer.GetSpan(AnnotatedText.Bytes(kept, note));
+        _buffer.Advance(AnnotatedText.Write(to, kept, note));
     }
 
     public void WritePayload(in HistoryPayload payload)

@@ -33,6 +33,10 @@ internal interface IWorkflowHost
     /// <summary>Converts a failure of the store to the error of the invocation.</summary>
     InvocationRefusedException ToException(StorageException failure);
 
+    /// <summary>Masks further values in the log lines that the history will store.</summary>
+    /// <param name="secretsOf">Returns the values. Called only if there are lines.</param>
+    void MaskLines(Func<InvocationSecrets> secretsOf);
+
     /// <summary>Throws if the function may not commit a batch.</summary>
     /// <exception cref="InvocationRefusedException">The batch is not allowed.</exception>
     void DemandAccess(KvBatch batch);

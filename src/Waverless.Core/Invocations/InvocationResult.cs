@@ -20,8 +20,8 @@ public readonly record struct InvocationResult(
     CascadeReport? Cascade = null
 )
 {
-    // Holds either Head or Invalid. A result never has both, and sharing one field keeps this frequently
-    // copied struct small. Setting either property to null leaves the field unchanged.
+    // Holds Head, Invalid or StackTrace. A result has at most one of them, and sharing one field keeps this
+    // frequently copied struct small. Setting such a property to null leaves the field unchanged.
     private readonly object? _details = null;
 
     /// <summary>Whether the function succeeded and its writes are committed.</summary>
@@ -50,6 +50,15 @@ public readonly record struct InvocationResult(
     internal InvalidFields? Invalid
     {
         get => _details as InvalidFields;
+        init => _details = value ?? _details;
+    }
+
+    /// <summary>
+    /// Full text of the exception that caused the failure. Only operators may see it. Null if there is none.
+    /// </summary>
+    internal string? StackTrace
+    {
+        get => _details as string;
         init => _details = value ?? _details;
     }
 

@@ -39,6 +39,12 @@ public sealed record Job
     public string? Error { get; init; }
 
     /// <summary>
+    /// Full text of the exception that caused <see cref="Error"/>, with its inner exceptions. At most 16,384
+    /// characters. Null if the error has another cause.
+    /// </summary>
+    public string? StackTrace { get; init; }
+
+    /// <summary>
     /// Response of the function. Null if the function has not returned, or if the response is larger than
     /// 64 KiB.
     /// </summary>

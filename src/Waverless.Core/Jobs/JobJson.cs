@@ -26,6 +26,7 @@ internal static class JobJson
             Write(json, "ended", job.EndedAt);
             Write(json, "text", job.ProgressText);
             Write(json, "error", job.Error);
+            Write(json, "stack", job.StackTrace);
             Write(json, "next", job.ContinuedBy);
             Write(json, "user", job.User);
             if (job.Progress is { } progress)
@@ -69,6 +70,7 @@ internal static class JobJson
                 EndedAt = Time(json, "ended"),
                 ProgressText = Text(json, "text"),
                 Error = Text(json, "error"),
+                StackTrace = Text(json, "stack"),
                 ContinuedBy = Text(json, "next"),
                 User = Text(json, "user"),
                 Progress = json.TryGetProperty("progress", out var part) ? part.GetDouble() : null,

@@ -123,7 +123,15 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         if (tag.Caller is { } caller)
         {
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
-            caller.Reply(commit, lane.Inbox.Id, hasSucceeded: false, null, error, record, NowMs);
+            caller.Reply(
+                commit,
+                lane.Inbox.Id,
+                hasSucceeded: false,
+                record.StackTrace,
+                error,
+                record,
+                NowMs
+            );
             return;
         }
 
@@ -216,6 +224,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
                 Error = isRefused
                     ? $"The function responded with status {result.HttpStatus}."
                     : null,
+                StackTrace = null,
                 StartedAt = now - elapsed,
                 EndedAt = now,
                 Result = isKept ? result : null,
@@ -284,6 +293,7 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
             Attempts = record.Attempt,
             CreatedAt = Time(record.CreatedMs),
             Error = record.LastError is { } error ? JobLimits.Truncate(error) : null,
+            StackTrace = record.StackTrace,
             User = tag.User,
         };
 

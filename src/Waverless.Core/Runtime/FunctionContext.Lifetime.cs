@@ -74,6 +74,7 @@ public sealed partial class FunctionContext
                 return present;
             }
 
+            (_host as InvocationHost)?.ExpectLogs();
             var fresh = _environment.Scopes.CreateScope();
             _environment.Carried?.Write(fresh.ServiceProvider, _call.Carried);
             if (_environment.HasClients)

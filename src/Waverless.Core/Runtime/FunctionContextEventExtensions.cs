@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
 
@@ -61,7 +62,13 @@ public static class FunctionContextEventExtensions
             catch (Exception failure)
                 when (failure is not (OutOfMemoryException or OperationCanceledException))
             {
-                item.Fail(failure.Message);
+                window.Fail(
+                    item,
+                    InvocationResult.Fail(InvocationStatus.Failed, failure.Message) with
+                    {
+                        StackTrace = StackTraces.Of(failure),
+                    }
+                );
             }
         }
     }

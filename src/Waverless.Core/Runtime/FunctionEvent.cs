@@ -90,7 +90,7 @@ public sealed class FunctionEvent
             );
         }
 
-        _window.Fail(this, reason);
+        _window.Fail(this, InvocationResult.Fail(InvocationStatus.Failed, reason));
     }
 
     internal EventRecord Record => _record;

@@ -18,4 +18,7 @@ public sealed class StepFailedException : Exception
     /// Name of the step, or address of the called function. Null if the step itself created the exception.
     /// </summary>
     public string? Step { get; }
+
+    /// <summary>Stack trace of the step's own exception. Null if there is none.</summary>
+    internal string? StepStackTrace { get; init; }
 }

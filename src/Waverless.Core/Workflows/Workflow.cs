@@ -30,6 +30,12 @@ public sealed record Workflow
     /// </summary>
     public string? Error { get; init; }
 
+    /// <summary>
+    /// Full text of the exception that caused <see cref="Error"/>, with its inner exceptions. At most 16,384
+    /// characters. Null if the error has another cause.
+    /// </summary>
+    public string? StackTrace { get; init; }
+
     /// <summary>Result of the workflow. Null unless the workflow succeeded.</summary>
     public InvocationResult? Result { get; init; }
 

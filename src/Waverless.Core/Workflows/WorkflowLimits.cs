@@ -36,6 +36,12 @@ internal static class WorkflowLimits
     public const int TextCharsMax = 1_024;
 
     /// <summary>
+    /// Number of characters in the stack traces of one history at which later errors are stored without
+    /// a stack trace. The rest of the history's size limit remains for results and events.
+    /// </summary>
+    public const int StackTraceCharsMax = 256 * 1024;
+
+    /// <summary>
     /// Maximum size in bytes of a call input that the history keeps. Longer inputs are stored only in
     /// the message to the called function.
     /// </summary>

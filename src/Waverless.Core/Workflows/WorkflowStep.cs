@@ -38,6 +38,12 @@ public sealed record WorkflowStep
     public string? Error { get; init; }
 
     /// <summary>
+    /// Full text of the exception that caused <see cref="Error"/>, with its inner exceptions. At most 16,384
+    /// characters. Null if the error has another cause.
+    /// </summary>
+    public string? StackTrace { get; init; }
+
+    /// <summary>
     /// Input of the workflow or of a call, or data of an event. Empty if the input of a call exceeded 4 KiB.
     /// </summary>
     public ReadOnlyMemory<byte> Input { get; init; }

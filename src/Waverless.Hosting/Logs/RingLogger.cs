@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Hosting.Logs;
 
 /// <summary>
 /// Writes log entries to the <see cref="LogRing"/>. Categories outside Waverless are enabled only from level
-/// Warning, so that per-request logging has no cost.
+/// Warning, so that per-request logging has no cost. While a function runs, their entries of all levels
+/// also go to the history of its invocation.
 /// </summary>
 internal sealed class RingLogger(LogRing ring, string category) : ILogger
 {
@@ -19,10 +21,17 @@ internal sealed class RingLogger(LogRing ring, string category) : ILogger
         ? LogLevel.Debug
         : LogLevel.Warning;
 
+    private readonly bool _isPlatform = category.StartsWith(
+        CategoryPrefix + ".",
+        StringComparison.Ordinal
+    );
+
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= _minLevel && logLevel != LogLevel.None;
+    public bool IsEnabled(LogLevel logLevel) =>
+        logLevel != LogLevel.None
+        && (logLevel >= _minLevel || (!_isPlatform && LoggerCapture.IsActive));
 
     public void Log<TState>(
         LogLevel logLevel,
@@ -34,6 +43,16 @@ internal sealed class RingLogger(LogRing ring, string category) : ILogger
     {
         ring.CountEntry();
         if (!IsEnabled(logLevel))
+        {
+            return;
+        }
+
+        if (!_isPlatform)
+        {
+            LoggerCapture.Add(category, logLevel, state, exception, formatter);
+        }
+
+        if (logLevel < _minLevel)
         {
             return;
         }

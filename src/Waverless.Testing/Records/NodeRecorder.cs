@@ -132,11 +132,16 @@ internal sealed class NodeRecorder : IInvocationObserver
         var record = window.Pending[index].Record;
         var payload = record.Kind.IsKeyChange() ? record.Key : RequestInput.PayloadOf(record);
         var hasFailed = result.IsCompleted && !window.Succeeded(index);
-        var failure = window.FailureAt(index) ?? "An earlier event with the same key failed.";
+        var failure =
+            window.FailureAt(index)
+            ?? InvocationResult.Fail(
+                InvocationStatus.Failed,
+                "An earlier event with the same key failed."
+            );
         return Describe(call, result, now) with
         {
             Payload = payload.ToArray(),
-            Result = hasFailed ? InvocationResult.Fail(InvocationStatus.Failed, failure) : result,
+            Result = hasFailed ? failure : result,
             Attempt = record.Attempt + 1,
         };
     }

@@ -102,6 +102,9 @@ internal static class InvocationOutcome
         return InvocationResult.Fail(
             isExhausted ? InvocationStatus.OutOfMemory : InvocationStatus.Trapped,
             $"{guest.Call.Address} trapped: {failure.Cause}. {DescribeMemory(used, most)}{said}"
-        );
+        ) with
+        {
+            StackTrace = failure.Message,
+        };
     }
 }

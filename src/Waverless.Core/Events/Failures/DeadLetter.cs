@@ -31,6 +31,12 @@ public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsPark
     /// <summary>The last error. Null if the record was written without an error history.</summary>
     public EventError? LastError => Record.Errors.IsEmpty ? null : Record.Errors[^1];
 
+    /// <summary>
+    /// Full text of the exception that caused the last error, with its inner exceptions. At most 16,384
+    /// characters. Null if the error has another cause.
+    /// </summary>
+    public string? StackTrace => Record.StackTrace;
+
     /// <summary>Time of the last failure in Unix milliseconds.</summary>
     public long FailedMs => LastError?.TimeMs ?? Record.CreatedMs;
 

@@ -69,6 +69,10 @@ internal static class DeadLetterJson
         }
 
         WriteErrors(json, record);
+        if (record.StackTrace is { } trace)
+        {
+            json.WriteString("stackTrace", trace);
+        }
     }
 
     private static void WriteErrors(Utf8JsonWriter json, EventRecord record)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using Waverless.Binary;
 
 namespace Waverless.Events;
@@ -7,7 +6,7 @@ namespace Waverless.Events;
 /// <summary>
 /// Encodes the error history at the end of an event record. Format: the number of errors (LEB128),
 /// then for each error the attempt (LEB128), the time in Unix milliseconds (LEB128), the class (1
-/// byte) and the length-prefixed text.
+/// byte) and the length-prefixed text. The last text is an <see cref="AnnotatedText"/> with the stack trace.
 /// </summary>
 internal static class EventErrors
 {
@@ -26,40 +25,44 @@ internal static class EventErrors
         return kept.Add(last with { Text = cut });
     }
 
-    public static int Bytes(ImmutableArray<EventError> errors)
+    public static int Bytes(ImmutableArray<EventError> errors, string? stackTrace)
     {
         var bytes = Leb128.Length((ulong)errors.Length);
-        foreach (var error in errors)
+        for (var i = 0; i < errors.Length; i++)
         {
-            var text = Encoding.UTF8.GetByteCount(error.Text);
+            var error = errors[i];
             bytes += Leb128.Length((ulong)error.Attempt) + Leb128.Length((ulong)error.TimeMs);
-            bytes += 1 + Leb128.Length((ulong)text) + text;
+            bytes +=
+                1 + AnnotatedText.Bytes(error.Text, i == errors.Length - 1 ? stackTrace : null);
         }
 
         return bytes;
     }
 
     /// <summary>Encodes the errors. Writes exactly <see cref="Bytes"/> bytes.</summary>
-    public static void Write(Span<byte> to, ImmutableArray<EventError> errors)
+    public static void Write(Span<byte> to, ImmutableArray<EventError> errors, string? stackTrace)
     {
         to = to[Leb128.Write(to, (ulong)errors.Length)..];
-        foreach (var error in errors)
+        for (var i = 0; i < errors.Length; i++)
         {
+            var error = errors[i];
             to = to[Leb128.Write(to, (ulong)error.Attempt)..];
             to = to[Leb128.Write(to, (ulong)error.TimeMs)..];
             to[0] = (byte)error.Class;
             to = to[1..];
-            to = to[Leb128.Write(to, (ulong)Encoding.UTF8.GetByteCount(error.Text))..];
-            to = to[Encoding.UTF8.GetBytes(error.Text, to)..];
+            to = to[
+                AnnotatedText.Write(to, error.Text, i == errors.Length - 1 ? stackTrace : null)..
+            ];
         }
     }
 
     public static bool TryRead(
         scoped ref ReadOnlySpan<byte> rest,
-        out ImmutableArray<EventError> errors
+        out ImmutableArray<EventError> errors,
+        out string? stackTrace
     )
     {
-        errors = [];
+        (errors, stackTrace) = ([], null);
         if (!Leb128.TryRead(ref rest, out var count) || count > KeptMax)
         {
             return false;
@@ -81,15 +84,13 @@ internal static class EventErrors
 
             var kind = (ErrorClass)rest[0];
             rest = rest[1..];
-            if (!Leb128.TryReadBytes(ref rest, out var text))
+            if (!AnnotatedText.TryRead(ref rest, out var text, out stackTrace))
             {
                 return false;
             }
 
             var known = kind <= ErrorClass.DepthExceeded ? kind : ErrorClass.Other;
-            read.Add(
-                new EventError((int)attempt, (long)timeMs, known, Encoding.UTF8.GetString(text))
-            );
+            read.Add(new EventError((int)attempt, (long)timeMs, known, text));
         }
 
         errors = read.MoveToImmutable();

@@ -38,6 +38,11 @@ public sealed record FailedEvent
     /// <summary>Text of the last error.</summary>
     public string Reason { get; init; } = "";
 
+    /// <summary>
+    /// Full text of the exception that caused the last error. Null if the error has another cause.
+    /// </summary>
+    public string? StackTrace { get; init; }
+
     /// <summary>Errors of the first attempt and of the most recent attempts, oldest first.</summary>
     public IReadOnlyList<EventError> Errors { get; init; } = [];
 
@@ -69,6 +74,7 @@ public sealed record FailedEvent
             Attempts = json.GetProperty("attempts").GetInt32(),
             Error = ClassOf(json),
             Reason = TextOf(json, "reason") ?? "",
+            StackTrace = TextOf(json, "stackTrace"),
             Errors = [.. json.GetProperty("errors").EnumerateArray().Select(ErrorOf)],
         };
     }

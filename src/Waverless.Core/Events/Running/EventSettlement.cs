@@ -141,11 +141,12 @@ internal sealed partial class EventSettlement(
         FunctionLane lane,
         PendingEvent pending,
         ErrorClass error,
-        string text
+        string text,
+        string? stackTrace = null
     )
     {
         var commit = new Commit { Ownership = lane.Inbox.Ownership };
-        var record = WithFailure(pending.Record, error, text);
+        var record = WithFailure(pending.Record, error, text, stackTrace);
         commit.Bury(lane.Utf8Function, pending.State, pending.Position, record);
         var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
         var letter = new DeadLetter(id, record, IsParked: false);
@@ -196,10 +197,12 @@ internal sealed partial class EventSettlement(
             // This event has failed, and the later events with the same ordering key must wait for
             // it. Requeue them before handling the failure, because that step can release the key.
             lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
-            var failure = InvocationResult.Fail(
-                InvocationStatus.Failed,
-                window.FailureAt(index) ?? "An earlier event with the same key failed."
-            );
+            var failure =
+                window.FailureAt(index)
+                ?? InvocationResult.Fail(
+                    InvocationStatus.Failed,
+                    "An earlier event with the same key failed."
+                );
             await OnFailedAsync(lane, pending, function, failure.WithFunction(function.Address));
             return;
         }
@@ -287,26 +290,35 @@ internal sealed partial class EventSettlement(
         if (retries.GetDelay(attempts, function.Retry, error) is { } wait)
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
-            return RescheduleAsync(lane, pending, dueMs, WithFailure(pending.Record, error, text));
+
+            // Only a job shows its error between attempts. Other events stay small while they wait.
+            var trace = pending.Job is null ? null : result.StackTrace;
+            return RescheduleAsync(
+                lane,
+                pending,
+                dueMs,
+                WithFailure(pending.Record, error, text, trace)
+            );
         }
 
         return
             function.OnPoison == PoisonPolicy.Park
             && pending.IsOrdered
             && parts.Parked.HasRoom(lane)
-            ? ParkAsync(lane, pending, error, text)
-            : DeadLetterAsync(lane, pending, error, text);
+            ? ParkAsync(lane, pending, error, text, result.StackTrace)
+            : DeadLetterAsync(lane, pending, error, text, result.StackTrace);
     }
 
     private ValueTask ParkAsync(
         FunctionLane lane,
         PendingEvent pending,
         ErrorClass error,
-        string text
+        string text,
+        string? stackTrace
     )
     {
         Log.Parked(parts.Logger, lane.Address, pending.Id, text);
-        var failed = WithFailure(pending.Record, error, text);
+        var failed = WithFailure(pending.Record, error, text, stackTrace);
         var record = failed with { Flags = failed.Flags | EventFlags.Parked };
         return RescheduleAsync(lane, pending, ParkedEvents.DueMs, record);
     }
@@ -379,7 +391,12 @@ internal sealed partial class EventSettlement(
         }
     }
 
-    private EventRecord WithFailure(EventRecord record, ErrorClass error, string text)
+    private EventRecord WithFailure(
+        EventRecord record,
+        ErrorClass error,
+        string text,
+        string? stackTrace
+    )
     {
         var attempt = record.Attempt + 1;
         var last = new EventError(attempt, parts.NowMs, error, text);
@@ -388,6 +405,7 @@ internal sealed partial class EventSettlement(
             Attempt = attempt,
             LastError = text.Length <= 1_024 ? text : text[..1_024],
             Errors = EventErrors.Add(record.Errors, last),
+            StackTrace = stackTrace,
         };
     }
 

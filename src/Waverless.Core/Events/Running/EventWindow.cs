@@ -1,3 +1,4 @@
+using Waverless.Invocations;
 using Waverless.Runtime;
 
 namespace Waverless.Events;
@@ -16,7 +17,7 @@ internal sealed class EventWindow
 
     private readonly IReadOnlyList<PendingEvent> _pending;
     private readonly FunctionEvent[] _events;
-    private readonly string?[] _failures;
+    private readonly Failure?[] _failures;
     private readonly bool[] _isBlocked;
     private readonly bool[] _hasWritten;
 
@@ -30,7 +31,7 @@ internal sealed class EventWindow
             _events[index] = new FunctionEvent(item.Record, item.Id, this, index);
         }
 
-        _failures = new string?[pending.Count];
+        _failures = new Failure?[pending.Count];
         _isBlocked = new bool[pending.Count];
         _hasWritten = new bool[pending.Count];
     }
@@ -43,7 +44,8 @@ internal sealed class EventWindow
     public bool HasFailed { get; private set; }
 
     /// <summary>Error of the first event that failed. Null if no event failed.</summary>
-    public string? FirstFailure => HasFailed ? Array.Find(_failures, why => why is not null) : null;
+    public InvocationResult? FirstFailure =>
+        HasFailed ? Array.Find(_failures, why => why is not null)?.Result : null;
 
     /// <summary>Index of the event that was begun last. -1 if none has been begun.</summary>
     public int Current { get; private set; } = AllEvents;
@@ -80,7 +82,7 @@ internal sealed class EventWindow
         }
     }
 
-    public void Fail(FunctionEvent item, string reason)
+    public void Fail(FunctionEvent item, in InvocationResult failure)
     {
         var index = IndexOf(item);
         if (index != Current && _hasWritten[index])
@@ -92,16 +94,26 @@ internal sealed class EventWindow
         }
 
         HasFailed = true;
-        _failures[index] ??= reason;
+        _failures[index] ??= new Failure(failure);
         for (var later = index + 1; later < _events.Length; later++)
         {
             _isBlocked[later] |= IsSameKey(index, later);
         }
     }
 
-    public string? FailureOf(FunctionEvent item) => _failures[IndexOf(item)];
+    public string? FailureOf(FunctionEvent item) => _failures[IndexOf(item)]?.Result.Error;
 
-    public string? FailureAt(int index) => _failures[index];
+    /// <summary>Returns the failure of an event. Null if the function has not reported one.</summary>
+    public InvocationResult? FailureAt(int index) => _failures[index]?.Result;
+
+    /// <summary>Replaces each failure with a copy that contains no sensitive values.</summary>
+    public void MaskFailures(Func<InvocationResult, InvocationResult> mask)
+    {
+        foreach (ref var failure in _failures.AsSpan())
+        {
+            failure = failure is null ? null : new Failure(mask(failure.Result));
+        }
+    }
 
     /// <summary>
     /// Returns true unless the event or an earlier event with the same ordering key has failed.
@@ -116,4 +128,7 @@ internal sealed class EventWindow
         item.Window == this
             ? item.Index
             : throw new InvalidOperationException("The event does not belong to this invocation.");
+
+    // A class, so that an event that succeeds needs only a null reference.
+    private sealed record Failure(InvocationResult Result);
 }

@@ -58,6 +58,7 @@ internal static class HistoryJson
     /// </summary>
     public static void WriteDetails(Utf8JsonWriter json, HistoryEntry entry)
     {
+        WriteText(json, "stackTrace", entry.StackTrace);
         json.WriteBoolean("redacted", entry.IsRedacted);
         if (!entry.IsRedacted)
         {
@@ -71,6 +72,7 @@ internal static class HistoryJson
             json.WriteStartObject();
             json.WriteString("time", TimeOf(entry.StartedMicros + line.AfterMicros));
             json.WriteString("level", line.Level.ToString());
+            WriteText(json, "category", line.Category);
             json.WriteString("text", line.Text);
             json.WriteEndObject();
         }

@@ -11,9 +11,14 @@ internal sealed partial class InvocationHost
     /// </summary>
     public ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
     {
-        if (result.Error is { } error)
+        if (result.Error is not null)
         {
-            result = WithoutSecrets(result, error);
+            result = WithoutSecrets(result);
+        }
+
+        if (Call.Window is { HasFailed: true } window)
+        {
+            window.MaskFailures(WithoutSecrets);
         }
 
         if (

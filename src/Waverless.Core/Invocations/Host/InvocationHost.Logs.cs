@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.History;
 
 namespace Waverless.Invocations;
@@ -20,6 +21,43 @@ internal sealed partial class InvocationHost
     /// <summary>Sets the bytes of a streamed payload, so that its sensitive values can be masked.</summary>
     public void SetBuffered(in Payload payload) => (_buffered, _secrets) = (new(payload), null);
 
+    /// <summary>Whether the history has room for another log line of this invocation.</summary>
+    public bool HasRoomForLine => (_lines?.Count ?? 0) < HistoryLimits.LinesMax;
+
+    private bool StoresLines =>
+        runner.History is not null && Function.Manifest.History == HistoryMode.Full;
+
+    /// <summary>Returns whether to collect the lines that this invocation writes to loggers.</summary>
+    public bool ShouldObserveLogs() =>
+        StoresLines && Function.Sampler.ShouldObserveLogs(Call.StartTimestamp);
+
+    /// <summary>Collects the lines of loggers in all later invocations of the function.</summary>
+    public void ExpectLogs() => _function?.Sampler.ExpectLogs();
+
+    /// <summary>Adds a line of one of the host's loggers to the history.</summary>
+    public void AddLoggerLine(string category, LogLevel level, string message)
+    {
+        ExpectLogs();
+        message = WithoutSecrets(message);
+        category = category[..Math.Min(category.Length, HistoryLimits.CategoryCharsMax)];
+        lock (_blobReaders)
+        {
+            AddToHistory(level, message, category);
+        }
+    }
+
+    void IWorkflowHost.MaskLines(Func<InvocationSecrets> secretsOf)
+    {
+        lock (_blobReaders)
+        {
+            if (_lines is [_, ..] lines)
+            {
+                var secrets = secretsOf();
+                _lines = lines.ConvertAll(line => line with { Text = secrets.Mask(line.Text) });
+            }
+        }
+    }
+
     public void Log(LogLevel level, string message)
     {
         ArgumentNullException.ThrowIfNull(message);
@@ -31,7 +69,7 @@ internal sealed partial class InvocationHost
         // allocating a lock object for each invocation.
         lock (_blobReaders)
         {
-            AddToHistory(level, message);
+            AddToHistory(level, message, null);
             if (!logger.IsEnabled(level) || _loggedChars >= LogCharsMax)
             {
                 return;
@@ -71,11 +109,14 @@ internal sealed partial class InvocationHost
         return secrets?.Mask(text) ?? text;
     }
 
-    /// <summary>Masks the sensitive values in the error of a result.</summary>
-    private InvocationResult WithoutSecrets(in InvocationResult result, string error) =>
+    /// <summary>Masks the sensitive values in the error of a result, and shortens its stack trace.</summary>
+    private InvocationResult WithoutSecrets(InvocationResult result) =>
         result with
         {
-            Error = WithoutSecrets(error),
+            Error = result.Error is { } error ? WithoutSecrets(error) : null,
+            StackTrace = result.StackTrace is { } trace
+                ? StackTraces.Truncate(WithoutSecrets(trace))
+                : null,
             Invalid = result.Invalid is { } invalid
                 ? new([
                     .. invalid.Items.Select(item =>
@@ -88,19 +129,15 @@ internal sealed partial class InvocationHost
     /// <summary>
     /// Adds a log line to the invocation history, regardless of the host's log levels.
     /// </summary>
-    private void AddToHistory(LogLevel level, string message)
+    private void AddToHistory(LogLevel level, string message, string? category)
     {
-        if (
-            runner.History is null
-            || Function.Manifest.History != HistoryMode.Full
-            || _lines?.Count >= HistoryLimits.LinesMax
-        )
+        if (!StoresLines || !HasRoomForLine)
         {
             return;
         }
 
         _lines ??= [];
-        _lines.Add(new HistoryLine(MicrosSinceBegin, level, message));
+        _lines.Add(new HistoryLine(MicrosSinceBegin, level, message, category));
     }
 
     [SuppressMessage("Performance", "CA1873", Justification = "The message is already formatted.")]

@@ -57,7 +57,10 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
     /// <param name="commit">Commit that ends the call.</param>
     /// <param name="from">Partition of the commit.</param>
     /// <param name="hasSucceeded">Whether the function succeeded.</param>
-    /// <param name="type">Media type, status and headers of the response. Null if there are none.</param>
+    /// <param name="type">
+    /// Media type, status and headers of the response, or the stack trace of the error. Null if there
+    /// are none.
+    /// </param>
     /// <param name="result">Response of the function, or the error as text.</param>
     /// <param name="cause">Event that triggered the function.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>

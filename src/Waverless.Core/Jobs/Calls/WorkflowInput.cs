@@ -54,7 +54,7 @@ internal enum WorkflowInputKind
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">
 /// Extra data, or null if there is none. A response stores its media type, status and headers here. A
-/// message that starts a workflow stores its <see cref="ReplyAddress"/>.
+/// message that starts a workflow stores its <see cref="ReplyAddress"/>, and a failure its stack trace.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,

@@ -26,7 +26,11 @@ public sealed partial class FunctionContext
             );
 
     /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>
-    internal AsyncServiceScope CreateScope() => _environment.Scopes.CreateAsyncScope();
+    internal AsyncServiceScope CreateScope()
+    {
+        (_host as InvocationHost)?.ExpectLogs();
+        return _environment.Scopes.CreateAsyncScope();
+    }
 
     /// <summary>Disposes a scope from <see cref="CreateScope"/>. Logs exceptions of its services.</summary>
     internal async ValueTask DisposeScopeAsync(AsyncServiceScope scope)

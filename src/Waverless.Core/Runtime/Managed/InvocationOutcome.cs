@@ -1,3 +1,4 @@
+using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -34,6 +35,36 @@ internal static class InvocationOutcome
     /// Returns the result for an exception. Logs the exception if the function caused it.
     /// </summary>
     public static InvocationResult OfException(
+        ManagedEnvironment environment,
+        FunctionContext context,
+        Exception exception,
+        CancellationToken caller
+    )
+    {
+        var result = ResultOf(environment, context, exception, caller);
+        return IsRoutine(result.Status)
+            ? result
+            : result with
+            {
+                StackTrace = StackTraces.Of(exception),
+            };
+    }
+
+    /// <summary>
+    /// Returns whether a failure is caused by the caller or by load. Such failures come in large numbers,
+    /// and formatting their stack traces would add to the load.
+    /// </summary>
+    private static bool IsRoutine(InvocationStatus status) =>
+        status
+            is InvocationStatus.BadPayload
+                or InvocationStatus.PayloadTooLarge
+                or InvocationStatus.Cancelled
+                or InvocationStatus.Conflict
+                or InvocationStatus.QueueFull
+                or InvocationStatus.Overloaded
+                or InvocationStatus.Unavailable;
+
+    private static InvocationResult ResultOf(
         ManagedEnvironment environment,
         FunctionContext context,
         Exception exception,

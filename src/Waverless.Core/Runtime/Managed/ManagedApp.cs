@@ -65,6 +65,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             Placeholders = function.Placeholders,
         };
+        LoggerCapture.Begin(host);
         Task<InvocationResult>? leftBehind = null;
         InvocationResult result;
         try
@@ -97,6 +98,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             result = InvocationOutcome.OfException(environment, context, e, ct);
         }
 
+        LoggerCapture.End();
         await context.CloseAsync(result.Status == InvocationStatus.Cancelled);
         if (leftBehind is not null)
         {

@@ -76,7 +76,8 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public string Name { get; init; } = "";
 
     /// <summary>
-    /// Media type of the data. For the call of a child workflow, the id of the child. Null if there is none.
+    /// Media type of the data. For the call of a child workflow, the id of the child. For an error, the stack
+    /// trace. Null if there is none.
     /// </summary>
     public string? Type { get; init; }
 
@@ -98,6 +99,12 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Id of the child workflow that the item started. Null if there is none.</summary>
     public string? Child => Kind == HistoryKind.Call && !IsRejected ? Type : null;
+
+    /// <summary>Whether the item is the error of an attempt of a step, or of a call.</summary>
+    public bool IsError => Kind is HistoryKind.Failed or HistoryKind.Retrying;
+
+    /// <summary>Stack trace of an error. Null if there is none.</summary>
+    public string? StackTrace => IsError ? Type : null;
 
     /// <summary>Approximate size of the stored item in bytes.</summary>
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;

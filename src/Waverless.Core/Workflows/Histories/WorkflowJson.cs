@@ -37,6 +37,7 @@ internal static class WorkflowJson
             }
 
             Write(json, "error", workflow.Error);
+            Write(json, "stack", workflow.StackTrace);
             Write(json, "parent", workflow.Parent?.ToString());
             if (workflow.WaitsFor.Count > 0)
             {
@@ -83,6 +84,7 @@ internal static class WorkflowJson
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
                     : null,
                 Error = Text(json, "error"),
+                StackTrace = Text(json, "stack"),
                 Parent = Text(json, "parent") is { } parent
                     ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(parent))
                     : null,

@@ -130,6 +130,7 @@ internal sealed class WorkflowTimeline
             {
                 EndedAt = Time(item.TimeMs),
                 Error = null,
+                StackTrace = null,
                 Result = item.Data,
                 Head = ResponseHead.Split(item.Type).Head,
             },
@@ -138,16 +139,23 @@ internal sealed class WorkflowTimeline
                 EndedAt = Time(item.TimeMs),
                 FailedAttempts = step.FailedAttempts + 1,
                 Error = Encoding.UTF8.GetString(item.Data.Span),
+                StackTrace = StackTraceOf(step, item),
             },
             HistoryKind.Retrying => step with
             {
                 FailedAttempts = step.FailedAttempts + 1,
                 Error = Encoding.UTF8.GetString(item.Data.Span),
+                StackTrace = StackTraceOf(step, item),
                 DueAt = Time(item.DueMs),
             },
             HistoryKind.Fired when step.Kind != "step" => step with { EndedAt = Time(item.TimeMs) },
             _ => step,
         };
+
+    // An attempt that repeats the previous error is stored without its stack trace.
+    private static string? StackTraceOf(WorkflowStep step, HistoryItem error) =>
+        error.StackTrace
+        ?? (Encoding.UTF8.GetString(error.Data.Span) == step.Error ? step.StackTrace : null);
 
     private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
 }

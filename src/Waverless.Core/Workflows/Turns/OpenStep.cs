@@ -53,6 +53,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
 
+    /// <summary>Error of the last failed attempt as UTF-8. Empty if there is none.</summary>
+    public ReadOnlyMemory<byte> LastError { get; set; }
+
     /// <summary>
     /// Returns whether an event's data is valid for this waiting step. If not, records the reason.
     /// </summary>
@@ -69,7 +72,9 @@ internal sealed class OpenStep(HistoryItem item)
         if (result is { Kind: HistoryKind.Failed } failed)
         {
             var text = System.Text.Encoding.UTF8.GetString(failed.Data.Span);
-            _ended.TrySetException(new StepFailedException(item.Name, text));
+            _ended.TrySetException(
+                new StepFailedException(item.Name, text) { StepStackTrace = failed.StackTrace }
+            );
         }
         else
         {

@@ -240,7 +240,7 @@ internal sealed partial class WorkflowRun(
         var step = open?.Invoke(item) ?? new OpenStep(item);
         if (item.IsInstant)
         {
-            step.End(item.IsRejected ? item with { Kind = HistoryKind.Failed } : null);
+            step.End(item.IsRejected ? item with { Kind = HistoryKind.Failed, Type = null } : null);
         }
         else if (kind == HistoryKind.Wait && TakeRaised(step) is { } raised)
         {
@@ -273,6 +273,7 @@ internal sealed partial class WorkflowRun(
     {
         var item = history[_position++];
         Bytes += item.Bytes;
+        StackTraceChars += item.StackTrace?.Length ?? 0;
         if (item.IsStep)
         {
             Steps++;
@@ -333,6 +334,7 @@ internal sealed partial class WorkflowRun(
         {
             case HistoryKind.Retrying:
                 step.FailedAttempts++;
+                step.LastError = item.Data;
                 _ready.Remove(step.Number);
                 break;
             case HistoryKind.Fired when step.Item.Kind == HistoryKind.Step:
@@ -383,7 +385,7 @@ internal sealed partial class WorkflowRun(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            error = Describe(failure);
+            error = Record(failure);
         }
 
         if (TrySkipAbandoned() || (_isAbandoned && _stopped is not null))
@@ -404,7 +406,7 @@ internal sealed partial class WorkflowRun(
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
-                error += $" A compensation failed: {Describe(failure)}";
+                error += $" A compensation failed: {Record(failure)}";
             }
         }
 
@@ -419,16 +421,6 @@ internal sealed partial class WorkflowRun(
 
         HasEnded = BlockedReason is null;
     }
-
-    private static string Describe(Exception failure) =>
-        failure is StepFailedException or InvocationRefusedException or OperationCanceledException
-            ? failure.Message
-            : TextOf(failure);
-
-    /// <summary>Returns the type and the message of an exception and of its inner exceptions.</summary>
-    public static string TextOf(Exception failure) =>
-        $"{failure.GetType().Name}: {failure.Message}"
-        + (failure.InnerException is { } inner ? $" ---> {TextOf(inner)}" : "");
 
     /// <summary>Returns the step that should receive the named event.</summary>
     /// <remarks>

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Jobs;
 
@@ -40,13 +41,19 @@ internal sealed partial class WorkflowTurn
         );
     }
 
-    private void End(WorkflowState state, string? error, InvocationResult? result)
+    private void End(
+        WorkflowState state,
+        string? error,
+        InvocationResult? result,
+        string? stackTrace = null
+    )
     {
         Put(
             _status with
             {
                 State = state,
                 Error = string.IsNullOrEmpty(error) ? null : WorkflowLimits.Truncate(error),
+                StackTrace = stackTrace,
                 Result = result,
                 WaitsFor = [],
                 EndedAt = Now,
@@ -66,9 +73,15 @@ internal sealed partial class WorkflowTurn
         else
         {
             var text = _status.Error ?? $"The workflow '{_id}' ended in the state {state}.";
-            Reply(parent, WorkflowInputKind.Failure, null, Encoding.UTF8.GetBytes(text));
+            Reply(parent, WorkflowInputKind.Failure, stackTrace, Encoding.UTF8.GetBytes(text));
         }
     }
+
+    /// <summary>Returns a stack trace without sensitive values, and within the size limit.</summary>
+    private string ToStored(string stackTrace) => StackTraces.Truncate(Secrets().Mask(stackTrace));
+
+    private InvocationSecrets Secrets() =>
+        WorkflowMask.SecretsOf(_host.Catalog, Address, WorkflowTimeline.Of(_history ?? []));
 
     private void ContinueAsNew(ReadOnlyMemory<byte> next)
     {

@@ -13,6 +13,10 @@ internal sealed partial class WorkflowTurn
     private bool HasStarted =>
         _history.Count > 0 || _records.Waiting.Exists(item => item.Kind == HistoryKind.Started);
 
+    private bool HasRoomForStackTrace =>
+        _history.Concat(_records.Waiting).Sum(item => (long)(item.StackTrace?.Length ?? 0))
+        < WorkflowLimits.StackTraceCharsMax;
+
     private ReplyAddress? Parent =>
         input.Type is { } text ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(text)) : null;
 
@@ -151,7 +155,11 @@ internal sealed partial class WorkflowTurn
                 new HistoryItem(known, message.Step, NowMs)
                 {
                     Name = known == HistoryKind.Raised ? message.Name : "",
-                    Type = known == HistoryKind.Completed ? message.Type : null,
+                    Type =
+                        known == HistoryKind.Completed
+                        || (known == HistoryKind.Failed && HasRoomForStackTrace)
+                            ? message.Type
+                            : null,
                     Data = payload,
                 },
                 _records.Bytes
@@ -183,7 +191,13 @@ internal sealed partial class WorkflowTurn
     /// </returns>
     private List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
-        _status = _status with { State = WorkflowState.Running, EndedAt = null, Result = null };
+        _status = _status with
+        {
+            State = WorkflowState.Running,
+            EndedAt = null,
+            Result = null,
+            StackTrace = null,
+        };
         _isStatusOutdated = true;
         var cut =
             input.Step == 0

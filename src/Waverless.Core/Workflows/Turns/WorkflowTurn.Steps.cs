@@ -180,6 +180,7 @@ internal sealed partial class WorkflowTurn
     )
     {
         HistoryItem outcome;
+        Exception? thrown = null;
         var hasChangedRows = false;
         try
         {
@@ -202,7 +203,7 @@ internal sealed partial class WorkflowTurn
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            (outcome, hasChangedRows) = (OutcomeOf(step, failure), false);
+            (outcome, thrown, hasChangedRows) = (OutcomeOf(step, failure), failure, false);
         }
 
         if (!hasChangedRows)
@@ -210,7 +211,7 @@ internal sealed partial class WorkflowTurn
             await scope.ReleaseAsync();
         }
 
-        var end = new StepEnd(outcome, hasChangedRows ? scope : null);
+        var end = new StepEnd(outcome, hasChangedRows ? scope : null, thrown);
         lock (_ended)
         {
             _ended.Enqueue(end);
@@ -261,7 +262,13 @@ internal sealed partial class WorkflowTurn
             return false;
         }
 
-        var outcome = LimitOutcome(end.Outcome, _run.Bytes);
+        var outcome = end.Outcome;
+        if (end.Thrown is { } thrown && _run.WantsStackTrace(outcome))
+        {
+            outcome = outcome with { Type = ToStored(StackTraces.Of(thrown)) };
+        }
+
+        outcome = LimitOutcome(outcome, _run.Bytes);
         if (outcome.Kind == HistoryKind.Retrying && _run.IsCancelling)
         {
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
@@ -411,5 +418,6 @@ internal sealed partial class WorkflowTurn
     /// Service scope whose database transaction must be committed with the result. Null if there is
     /// none.
     /// </param>
-    private sealed record StepEnd(HistoryItem Outcome, StepScope? Sql = null);
+    /// <param name="Thrown">Exception of the attempt. Null if there is none.</param>
+    private sealed record StepEnd(HistoryItem Outcome, StepScope? Sql, Exception? Thrown);
 }

@@ -5,6 +5,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Workflows;
 
@@ -98,6 +99,11 @@ internal sealed partial class WorkflowTurn(
             {
                 await _ownScope.ReleaseAsync();
             }
+
+            // The host masks only the values in this turn's message. An abandoned step can still log, so
+            // stop collecting lines first.
+            LoggerCapture.End();
+            _host.MaskLines(Secrets);
         }
     }
 
@@ -333,7 +339,7 @@ internal sealed partial class WorkflowTurn(
         else if (_run.Result is not { } result)
         {
             var state = _run.IsCancelled ? WorkflowState.Cancelled : WorkflowState.Failed;
-            End(state, _run.Error, null);
+            End(state, _run.Error, null, _run.StackTrace is { } trace ? ToStored(trace) : null);
         }
         else if (_run.NextInput is { } next)
         {

@@ -42,13 +42,15 @@ internal sealed class JobResponses(IJobs jobs, Node node)
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
             ? ViewResponse.Of(json =>
+            {
                 JobStatusJson.WriteMembers(
                     json,
                     JobMask.Apply(node.Catalog.Current, job),
                     withErrors: true,
                     withResult: true
-                )
-            )
+                );
+                json.WriteIfAny("stackTrace", job.StackTrace);
+            })
             : Missing(id);
 
     /// <summary>

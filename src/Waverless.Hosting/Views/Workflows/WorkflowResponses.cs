@@ -64,6 +64,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         return ViewResponse.Of(json =>
         {
             WorkflowStatusJson.WriteMembers(json, shown.Workflow);
+            json.WriteIfAny("stackTrace", shown.Workflow.StackTrace);
             WorkflowStatusJson.WriteHistory(json, shown.Steps, shown.Workflow.Result?.Body);
         });
     }

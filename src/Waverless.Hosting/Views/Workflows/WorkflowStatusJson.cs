@@ -72,6 +72,7 @@ internal static class WorkflowStatusJson
         }
 
         json.WriteIfAny("error", step.Error);
+        json.WriteIfAny("stackTrace", step.StackTrace);
         if (!step.Input.IsEmpty)
         {
             json.WriteContent("input", step.Input.Span, mayBeJson: true);

@@ -1,0 +1,84 @@
+using Microsoft.Extensions.Logging;
+using Waverless.Diagnostics;
+using Waverless.Invocations;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>
+/// Adds the lines that a .NET function writes to any <see cref="ILogger"/> to the history of its invocation.
+/// Thread-safe.
+/// </summary>
+internal sealed class LoggerCapture
+{
+    private static readonly AsyncLocal<LoggerCapture?> Running = new();
+
+    private readonly Lock _lock = new();
+
+    // Null after the invocation, because a timer that the function has started keeps this object alive.
+    private volatile InvocationHost? _host;
+
+    private LoggerCapture(InvocationHost host) => _host = host;
+
+    /// <summary>Whether the calling code belongs to an invocation whose lines are collected.</summary>
+    public static bool IsActive => Running.Value?._host is not null;
+
+    /// <summary>
+    /// Assigns the lines of the calling asynchronous method, and of the code that it calls, to an
+    /// invocation.
+    /// </summary>
+    public static void Begin(IInvocationHost host)
+    {
+        var capture =
+            host is InvocationHost own && own.ShouldObserveLogs() ? new LoggerCapture(own) : null;
+
+        // Also replaces the capture of a calling function, which would not mask this function's secrets.
+        if (capture is not null || Running.Value is not null)
+        {
+            Running.Value = capture;
+        }
+    }
+
+    /// <summary>Adds a line to the invocation that the calling code belongs to, if there is one.</summary>
+    public static void Add<TState>(
+        string category,
+        LogLevel level,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (Running.Value is not { _host.HasRoomForLine: true } capture)
+        {
+            return;
+        }
+
+        string text;
+        try
+        {
+            text = formatter(state, exception) ?? "";
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The history must not make a function fail.
+            text = $"The line could not be formatted: {failure.Message}";
+        }
+
+        text = exception is null ? text : $"{text}\n{StackTraces.Of(exception)}";
+        lock (capture._lock)
+        {
+            capture._host?.AddLoggerLine(category, level, text);
+        }
+    }
+
+    /// <summary>Stops collecting the lines of the invocation that the calling code belongs to.</summary>
+    public static void End()
+    {
+        if (Running.Value is { } capture)
+        {
+            lock (capture._lock)
+            {
+                capture._host = null;
+            }
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using Waverless.Apps;
+using Waverless.History;
+using Waverless.Invocations;
+
+namespace Waverless.Workflows;
+
+/// <summary>
+/// Masks the fields that a workflow, or a function that it calls, declares as sensitive. The values of
+/// these fields are also masked in error messages and in other steps.
+/// </summary>
+internal static class WorkflowMask
+{
+    /// <summary>Returns the status and the steps of a workflow without sensitive values.</summary>
+    public static (Workflow Workflow, List<WorkflowStep> Steps) Apply(
+        AppCatalog catalog,
+        Workflow workflow,
+        IEnumerable<WorkflowStep> steps
+    )
+    {
+        var own = SensitiveFields.Of(catalog.Current, workflow.Function);
+        var values = new List<string>();
+        var masked = steps
+            .Select(step => MaskPayloads(catalog.Current, own, step, values))
+            .ToList();
+        var body = MaskResult(workflow.Result?.Body ?? default, own, values);
+        var secrets = new InvocationSecrets(values);
+        var result = workflow.Result is { } ended
+            ? InvocationResult.Completed(secrets.Mask(body), ended.ContentType)
+            : workflow.Result;
+        return (
+            workflow with
+            {
+                Error = MaskText(workflow.Error),
+                StackTrace = MaskText(workflow.StackTrace),
+                Result = result,
+            },
+            masked.ConvertAll(step =>
+                step with
+                {
+                    Error = MaskText(step.Error),
+                    StackTrace = MaskText(step.StackTrace),
+                    Input = secrets.Mask(step.Input),
+                    Result = secrets.Mask(step.Result),
+                }
+            )
+        );
+
+        string? MaskText(string? text) => text is null ? null : secrets.Mask(text);
+    }
+
+    /// <summary>Returns the sensitive values in the steps of a workflow.</summary>
+    public static InvocationSecrets SecretsOf(
+        CatalogSnapshot catalog,
+        FunctionAddress function,
+        IEnumerable<WorkflowStep> steps
+    )
+    {
+        var own = SensitiveFields.Of(catalog, function);
+        var values = new List<string>();
+        foreach (var step in steps)
+        {
+            MaskPayloads(catalog, own, step, values);
+        }
+
+        return new InvocationSecrets(values);
+    }
+
+    private static WorkflowStep MaskPayloads(
+        CatalogSnapshot catalog,
+        SensitiveFields? own,
+        WorkflowStep step,
+        List<string> values
+    )
+    {
+        var called =
+            step.Kind == "call" && FunctionAddress.TryParse(step.Name, out var address)
+                ? SensitiveFields.Of(catalog, address)
+                : null;
+        return step with
+        {
+            Input = MaskInput(MaskInput(step.Input, own, values), called, values),
+            Result = MaskResult(
+                MaskResult(step.Result, own, values),
+                SensitiveFields.Union(called, step.Head?.Sensitive ?? []),
+                values
+            ),
+        };
+    }
+
+    private static ReadOnlyMemory<byte> MaskInput(
+        ReadOnlyMemory<byte> payload,
+        SensitiveFields? fields,
+        List<string> values
+    )
+    {
+        if (fields is null)
+        {
+            return payload;
+        }
+
+        SensitiveInput.CollectPayload(fields, new(payload), null, values);
+        return fields.Apply(new(payload), null, []).Bytes;
+    }
+
+    private static ReadOnlyMemory<byte> MaskResult(
+        ReadOnlyMemory<byte> body,
+        SensitiveFields? fields,
+        List<string> values
+    ) => fields?.ApplyToResponse(new(body), null, values).Bytes ?? body;
+}

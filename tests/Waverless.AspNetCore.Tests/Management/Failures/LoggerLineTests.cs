@@ -1,0 +1,191 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.AspNetCore.Hosts;
+using Waverless.Functions;
+using Waverless.History;
+using Waverless.Runtime;
+using Waverless.Workflows;
+
+namespace Waverless.AspNetCore.Management;
+
+/// <summary>Lines that functions write to the host's loggers are stored with their invocations.</summary>
+[SuppressMessage("Performance", "CA1848", Justification = "Logs as most users do.")]
+[SuppressMessage("Performance", "CA1873", Justification = "Logs as most users do.")]
+public sealed class LoggerLineTests
+{
+    private static readonly Card Visa = new("ann", "4711-0815");
+
+    [Fact]
+    public async Task Lines_of_an_injected_logger_are_stored_in_order_and_masked()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                "bank/pay",
+                async (Card card, ILogger<Uri> log, FunctionContext context) =>
+                {
+                    log.LogInformation("paying with {Card}", card);
+                    log.LogDebug("below the host's level");
+                    context.Log(LogLevel.Information, "of the context");
+                    await Task.Run(() => log.LogInformation(new IOException(card.Pin), "retrying"));
+                },
+                f => f.Post()
+            )
+        );
+
+        using var response = await node.Client.PostAsJsonAsync("/bank/pay", Visa);
+
+        Assert.Equal(
+            [
+                "Information System.Uri: paying with Card { Holder = ann, Pin = *** }",
+                "Information : of the context",
+                "Information System.Uri: retrying\nSystem.IO.IOException: ***",
+            ],
+            await LinesAsync(node, "bank/pay")
+        );
+    }
+
+    [Theory]
+    [InlineData(HistoryMode.Full)]
+    [InlineData(HistoryMode.Metadata)]
+    public async Task Lines_of_a_called_function_are_not_stored_with_its_caller(HistoryMode history)
+    {
+        ILogger log = null!;
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                    "bank/order",
+                    async (FunctionContext context) =>
+                    {
+                        await context.CallAsync(new FunctionAddress("bank", "pay"), default);
+                        log.LogInformation("ordered");
+                        return "";
+                    },
+                    f => f.Get().Sends("bank/pay")
+                )
+                .AddFunction(
+                    "bank/pay",
+                    () => log.LogInformation("paid"),
+                    f => f.Rpc().History(history)
+                )
+        );
+        log = node.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Bank");
+
+        await node.Client.GetStringAsync("/bank/order");
+
+        Assert.Equal(["Information Bank: ordered"], await LinesAsync(node, "bank/order"));
+        Assert.Equal(
+            history == HistoryMode.Full ? (string[])["Information Bank: paid"] : [],
+            await LinesAsync(node, "bank/pay")
+        );
+    }
+
+    [Fact]
+    public async Task Lines_beyond_the_limits_are_cut_and_late_lines_are_dropped()
+    {
+        var ended = new TaskCompletionSource();
+        Task<bool> late = null!;
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                "bank/pay",
+                (ILoggerFactory loggers) =>
+                {
+                    var log = loggers.CreateLogger(new string('c', 300));
+                    for (var line = 0; line <= HistoryLimits.LinesMax; line++)
+                    {
+                        log.LogInformation("{Text}", new string('x', 2_000));
+                    }
+
+                    late = Task.Run(async () =>
+                    {
+                        await ended.Task;
+                        log.LogInformation("late");
+                        return log.IsEnabled(LogLevel.Information);
+                    });
+                },
+                f => f.Get()
+            )
+        );
+
+        await node.Client.GetStringAsync("/bank/pay");
+        ended.SetResult();
+
+        Assert.False(await late);
+        var cut =
+            $"Information {new string('c', HistoryLimits.CategoryCharsMax)}: "
+            + $"{new string('x', HistoryLimits.TextCharsMax)}";
+        Assert.Equal(
+            Enumerable.Repeat(cut, HistoryLimits.LinesMax),
+            await LinesAsync(node, "bank/pay")
+        );
+    }
+
+    [Fact]
+    public async Task Lines_of_a_workflow_are_masked_with_the_values_of_its_earlier_turns()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddWorkflow(
+                    "bank/order",
+                    async (WorkflowContext flow, Card card) =>
+                    {
+                        flow.Logger.LogInformation("begun");
+                        await flow.Call("pay");
+                        flow.Logger.LogInformation("paid with {Pin}", card.Pin);
+                        await flow.Call("mail");
+                    },
+                    f => f.History(HistoryMode.Full)
+                )
+                .AddFunction("bank/pay", () => 0)
+                .AddFunction("bank/mail", () => 0)
+        );
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+
+        await workflows.WaitAsync("bank/order", await workflows.StartAsync("bank/order", Visa));
+
+        Assert.Equal(
+            (1, 1, 0),
+            (
+                await CountAsync("begun"),
+                await CountAsync("paid with ***"),
+                await CountAsync(Visa.Pin)
+            )
+        );
+
+        async Task<int> CountAsync(string text) =>
+            (
+                await node.Client.GetFromJsonAsync<JsonElement>(
+                    $"/_waverless/api/v1/invocations?text={text}"
+                )
+            )
+                .GetProperty("invocations")
+                .GetArrayLength();
+    }
+
+    [Fact]
+    public void A_function_that_is_not_known_to_log_is_only_sampled()
+    {
+        var sampler = new HistorySampler(ticksPerSecond: 10);
+        int Observed(long now) =>
+            Enumerable.Range(0, 1_000).Count(_ => sampler.ShouldObserveLogs(now));
+
+        Assert.Equal(
+            [HistoryLimits.ObservedPerSecond, 0, HistoryLimits.ObservedPerSecond],
+            [Observed(0), Observed(9), Observed(10)]
+        );
+        sampler.ExpectLogs();
+        Assert.Equal(1_000, Observed(10));
+    }
+
+    private static async Task<string[]> LinesAsync(WebNode node, string function) =>
+        [
+            .. from line in (await StackTraceTests.LastInvocationAsync(node, function))
+                .GetProperty("logs")
+                .EnumerateArray()
+            let category = line.TryGetProperty("category", out var name) ? name.GetString() : null
+            select $"{line.GetProperty("level")} {category}: {line.GetProperty("text")}",
+        ];
+
+    private sealed record Card(string Holder, [Sensitive] string Pin);
+}
