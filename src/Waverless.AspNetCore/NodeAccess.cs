@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Entities.Maintenance;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Cluster;
@@ -81,6 +82,10 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Returns the timers of an app.</summary>
     public AppTimers Timers(string app) => services.GetRequiredService<Node>().Timers(app);
+
+    /// <summary>Prepares a change of a key that keeps the indexes of entities correct.</summary>
+    public KeyEdit Edit(string app, KvKey key, Action<KvBatch>? require, CancellationToken ct) =>
+        new((AppKvStore)Store(app), key, ct) { Require = require };
 
     /// <summary>Invoker that can replay invocations from the history.</summary>
     public FunctionInvoker Replays => services.GetRequiredService<Node>().Invoker;

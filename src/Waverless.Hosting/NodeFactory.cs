@@ -8,6 +8,7 @@ using Waverless.Cluster.Leases;
 using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
+using Waverless.Entities.Maintenance;
 using Waverless.History;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
@@ -55,6 +56,7 @@ internal static class NodeFactory
             new NodeParts
             {
                 Engine = engine,
+                Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = [.. services.GetServices<IFunctionRuntime>().OrderBy(IsBuiltIn)],
                 Threads = services.GetRequiredService<GuestThreads>(),
                 Time = time,

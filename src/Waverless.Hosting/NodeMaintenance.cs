@@ -1,4 +1,6 @@
 using Waverless.Concurrency;
+using Waverless.Entities.Maintenance;
+using Waverless.Hosting.Entities;
 using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Storage;
@@ -11,7 +13,8 @@ namespace Waverless.Hosting;
 internal sealed class NodeMaintenance(
     IStorageEngine engine,
     NodeFolders folders,
-    AppInstaller installer
+    AppInstaller installer,
+    EntityCatalog entities
 ) : IStoreMaintenance
 {
     private const string Uploads = "packages";
@@ -34,7 +37,7 @@ internal sealed class NodeMaintenance(
     public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return Store.VerifyAsync(ct);
+        return IndexIntegrity.AddToAsync(Store.VerifyAsync(ct), engine, entities, ct);
     }
 
     public Task<StoreStatistics> GetStatisticsAsync(CancellationToken ct = default)

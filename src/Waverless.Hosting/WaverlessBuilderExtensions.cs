@@ -1,10 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Entities;
+using Waverless.Entities.Maintenance;
 using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Hosting.Entities;
@@ -208,7 +207,8 @@ public static class WaverlessBuilderExtensions
 
     /// <summary>
     /// Adds existing entities to newly declared indexes. This runs in the background after the host starts.
-    /// Until it completes, queries of these indexes read all entities.
+    /// Until it completes, queries of these indexes read all entities. Without this call, the first such
+    /// query starts the build.
     /// </summary>
     /// <typeparam name="T">Type of the entities.</typeparam>
     /// <param name="builder">The node's builder.</param>
@@ -218,12 +218,7 @@ public static class WaverlessBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(app);
-        builder.Services.AddSingleton<IHostedService>(services => new IndexBuilder<T>(
-            app,
-            services,
-            services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILogger<IndexBuilder<T>>>()
-        ));
+        builder.Services.AddSingleton(new RegisteredEntity(app, EntityKind<T>.Instance));
         return builder;
     }
 

@@ -12,6 +12,7 @@ using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Entities;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
 using Waverless.Hosting.Logs;
@@ -161,7 +162,9 @@ public static class WaverlessServiceCollectionExtensions
         AddHistory(services);
         services.AddSingleton<JoinCoordinator>();
         services.AddSingleton<IClusterNodes, ClusterNodes>();
+        services.AddSingleton(IndexBuilds.CreateCatalog);
         services.AddHostedService<NodeLifetime>();
+        services.AddHostedService<IndexBuilds>();
     }
 
     private static void AddViews(IServiceCollection services)

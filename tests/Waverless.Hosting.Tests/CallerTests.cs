@@ -55,6 +55,7 @@ public sealed class CallerTests
         await ui.Call(() => store.SetTextAsync("other", "1"));
         await ui.Call(() => store.SetBlobAsync("blob", blob));
         await ui.Call(() => store.EraseAsync("other"));
+        await ui.Call(() => store.GetRevisionAsync());
         await ui.Call(() =>
             store.CommitManyAsync(Enumerable.Range(0, 3), (batch, i) => batch.Set($"n{i}", "1"u8))
         );
@@ -68,6 +69,7 @@ public sealed class CallerTests
         await ui.Call(() => flows.WaitAsync("a/flow", flow));
         await ui.Call(() => timers.DeleteAsync("none"));
         await ui.Call(() => triggers.PauseAsync());
+        await ui.Call(() => maintenance.VerifyAsync());
         await ui.Call(() => maintenance.BackupAsync(folder["backup"]));
         await ui.Call(() => node.Host.StopAsync());
 

@@ -122,7 +122,10 @@ internal sealed class RemotePartitions(OwnerClient home)
         }
 
         var reply = ReplyOrThrow(answer);
-        return new RemoteSnapshot(this, p, reply.Snapshot, reply.Number);
+        return new RemoteSnapshot(this, p, reply.Snapshot, reply.Number)
+        {
+            Incarnation = reply.Incarnation,
+        };
     }
 
     /// <summary>
@@ -311,11 +314,13 @@ internal sealed class RemoteSnapshot(
     PartitionId partition,
     ulong id,
     ulong number
-) : IReadSnapshot
+) : IReadSnapshot, ISnapshotIncarnation
 {
     private int _closes;
 
     public ulong Number => number;
+
+    public required uint Incarnation { get; init; }
 
     public async ValueTask<KvRead> GetAsync(
         KvKey key,

@@ -25,11 +25,7 @@ public static class EntityErasureExtensions
         where T : class, IEntity<T>
     {
         CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(store);
-        var deleted = await store.DeleteAsync(key, ct);
-        return !deleted.IsCommitted
-            ? deleted
-            : await StaleEntries.DeleteAsync<T>(new HostEntityStore(store, ct), key.Key)
-                ?? await store.EraseAsync(key.Key, ct);
+        HostEntityStore.Register<T>(store);
+        return await store.EraseAsync(key.Key, ct);
     }
 }

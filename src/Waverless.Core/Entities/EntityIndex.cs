@@ -42,6 +42,9 @@ public sealed class EntityIndex<T>
     /// <summary>Whether a write fails if another entity has the same values.</summary>
     public bool IsUnique { get; init; }
 
+    /// <summary>Whether the migration of the type copies all properties of the index unchanged.</summary>
+    public bool IsCopiedByMigration { get; init; }
+
     internal int PrefixLength => PrefixBytes.Length;
 
     internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types);
@@ -49,13 +52,20 @@ public sealed class EntityIndex<T>
     internal ImmutableArray<string> Properties { get; }
 
     /// <summary>
-    /// Name of the index. If the entity type has a migration, the name includes the version number,
-    /// because a migration can change the indexed values.
+    /// Name of the index. A migration that copies the indexed values continues the earlier type's index.
     /// </summary>
     internal string Name =>
         field ??=
-            string.Join('+', Properties)
-            + (T.Migration is { } migration ? $".{migration.Version}" : "");
+            (IsCopiedByMigration ? T.Migration?.FindEarlierIndex(Properties) : null)
+            ?? VersionedName;
+
+    /// <summary>
+    /// The properties, and the version number if the entity type has a migration, because a migration
+    /// can change the indexed values.
+    /// </summary>
+    internal string VersionedName =>
+        string.Join('+', Properties)
+        + (T.Migration is { } migration ? $".{migration.Version}" : "");
 
     /// <summary>Common prefix of all keys in this index.</summary>
     internal string Prefix => $"{_area}{Name}/";
@@ -65,16 +75,8 @@ public sealed class EntityIndex<T>
     internal void SetArea(string area) => _area = area;
 
     /// <summary>Returns the key of the entity to which an entry of this index belongs.</summary>
-    internal ReadOnlySpan<byte> EntityKeyOf(KvKey entry)
-    {
-        var rest = entry.Span[PrefixBytes.Length..];
-        for (var value = 0; value < Properties.Length; value++)
-        {
-            rest = rest[(rest.IndexOf(IndexValue.End) + 1)..];
-        }
-
-        return rest;
-    }
+    internal ReadOnlySpan<byte> EntityKeyOf(KvKey entry) =>
+        IndexValue.Skip(entry.Span[PrefixBytes.Length..], Properties.Length);
 
     /// <summary>Returns the key of the index entry for an entity.</summary>
     internal KvKey KeyOf(T entity, KvKey key)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -23,7 +24,14 @@ public static class EntityMigration
         return new EntityMigration<T>(
             1 + (TOld.Migration?.Version ?? EntityVersion.First),
             entry => convert(TOld.Entity.Decode(entry))
-        );
+        )
+        {
+            FindEarlierIndex = static properties =>
+                TOld.Entity.Indexes.FirstOrDefault(index =>
+                    index.Properties.SequenceEqual(properties)
+                )?.Name,
+            EarlierIndexNames = static () => TOld.Entity.AllIndexNames,
+        };
     }
 }
 
@@ -45,4 +53,11 @@ public sealed class EntityMigration<T>
 
     /// <summary>Converts an entity of any earlier version.</summary>
     internal Func<KvEntry, T> Convert { get; }
+
+    /// <summary>Returns the name of the earlier type's index of properties. Null if there is none.</summary>
+    internal Func<ImmutableArray<string>, string?> FindEarlierIndex { get; init; } =
+        static _ => null;
+
+    /// <summary>Returns the names of the indexes of all earlier types.</summary>
+    internal Func<IEnumerable<string>> EarlierIndexNames { get; init; } = static () => [];
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Waverless.Concurrency;
+using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -24,7 +25,8 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T>
     {
         using var outside = CallerContext.Suspend();
-        return Open(store, ct).ReadAsync(key);
+        ArgumentNullException.ThrowIfNull(store);
+        return new HostEntityStore(store, ct).ReadAsync(key);
     }
 
     /// <summary>Writes an entity and its index entries. Replaces the entity if it exists.</summary>
@@ -45,7 +47,7 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T>
     {
         using var outside = CallerContext.Suspend();
-        return Open(store, ct).SaveAsync(entity, lifetime);
+        return HostEntityStore.For<T>(store, ct).SaveAsync(entity, lifetime);
     }
 
     /// <summary>
@@ -69,7 +71,7 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T>
     {
         using var outside = CallerContext.Suspend();
-        return Open(store, ct).AddAsync(entity, lifetime);
+        return HostEntityStore.For<T>(store, ct).AddAsync(entity, lifetime);
     }
 
     /// <summary>
@@ -98,7 +100,7 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T>
     {
         using var outside = CallerContext.Suspend();
-        return Open(store, ct).UpdateAsync(key, change, lifetime);
+        return HostEntityStore.For<T>(store, ct).UpdateAsync(key, change, lifetime);
     }
 
     /// <summary>
@@ -116,7 +118,7 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T>
     {
         using var outside = CallerContext.Suspend();
-        return Open(store, ct).DeleteAsync(key);
+        return HostEntityStore.For<T>(store, ct).DeleteAsync(key);
     }
 
     /// <summary>Starts a query of all entities of a type in partition 0 of the app.</summary>
@@ -124,7 +126,7 @@ public static class EntityStoreExtensions
     /// <param name="store">Store of the app.</param>
     /// <param name="ct">Cancels the reads of the query.</param>
     public static EntityQuery<T> Query<T>(this IKvStore store, CancellationToken ct = default)
-        where T : class, IEntity<T> => new(Open(store, ct));
+        where T : class, IEntity<T> => new(HostEntityStore.For<T>(store, ct));
 
     /// <summary>
     /// Adds existing entities to newly declared indexes, and converts entities stored by earlier
@@ -146,33 +148,6 @@ public static class EntityStoreExtensions
         where T : class, IEntity<T>
     {
         using var outside = CallerContext.Suspend();
-        return store.BuildIndexesAsync<T>(static _ => { }, ct);
-    }
-
-    /// <summary>Builds the indexes of an entity type and invokes a callback after each step.</summary>
-    internal static async ValueTask BuildIndexesAsync<T>(
-        this IKvStore store,
-        Action<IndexBuild<T>> stepped,
-        CancellationToken ct
-    )
-        where T : class, IEntity<T>
-    {
-        var build = new IndexBuild<T>(Open(store, ct));
-        while (await build.StepAsync() is { } result)
-        {
-            ct.ThrowIfCancellationRequested();
-            if (result.Status is CommitStatus.Rejected or CommitStatus.Unknown)
-            {
-                throw new KvWriteException(result);
-            }
-
-            stepped(build);
-        }
-    }
-
-    private static HostEntityStore Open(IKvStore store, CancellationToken ct)
-    {
-        ArgumentNullException.ThrowIfNull(store);
-        return new HostEntityStore(store, ct);
+        return EntityKind<T>.Instance.BuildAsync(store, isMigration: true, stepped: null, ct);
     }
 }

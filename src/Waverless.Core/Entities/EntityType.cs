@@ -39,10 +39,10 @@ public sealed class EntityType<T>
         _json = json;
         var area = IndexKeys.Prefix + pattern.Replace("{}", "*", StringComparison.Ordinal) + "/";
         IndexPattern = KeyPattern.Parse(area + "{*}");
-        IndexRange = KvRange.Prefix(area);
-        GuardPrefix = area + ".unique/";
-        StateKey = area + ".ready";
-        BuildKey = area + ".build";
+        Area = area;
+        GuardPrefix = area + IndexKeys.Guards;
+        StateKey = area + IndexKeys.State;
+        BuildKey = area + IndexKeys.Build;
         foreach (var index in indexes)
         {
             index.SetArea(area);
@@ -60,8 +60,8 @@ public sealed class EntityType<T>
     /// <summary>Pattern of all keys that the indexes use.</summary>
     internal KeyPattern IndexPattern { get; }
 
-    /// <summary>Range of all keys that the indexes use, including removed indexes.</summary>
-    internal KvRange IndexRange { get; }
+    /// <summary>Prefix of all keys that the indexes use, including removed indexes.</summary>
+    internal string Area { get; }
 
     /// <summary>Prefix of the keys that <see cref="UniqueCheck"/> writes.</summary>
     internal string GuardPrefix { get; }
@@ -87,7 +87,16 @@ public sealed class EntityType<T>
         field ??=
             Version == EntityVersion.First
                 ? [.. Indexes.Select(index => index.Name)]
-                : [.. Indexes.Select(index => index.Name), $"#{Version}"];
+                : [.. Indexes.Select(index => index.Name), IndexState.Migrated(Version)];
+
+    /// <summary>
+    /// Names under which this and earlier versions of the type may have stored indexes. They include the
+    /// name with the version for each index, because earlier releases always used that name.
+    /// </summary>
+    internal IEnumerable<string> AllIndexNames =>
+        Indexes
+            .SelectMany(index => (string[])[index.Name, index.VersionedName])
+            .Concat(T.Migration?.EarlierIndexNames() ?? []);
 
     /// <summary>Version of the entities that this program writes.</summary>
     internal static int Version => T.Migration?.Version ?? EntityVersion.First;

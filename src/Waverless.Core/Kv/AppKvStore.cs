@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Concurrency;
+using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
@@ -17,6 +18,9 @@ internal sealed class AppKvStore(
 ) : IKvStore
 {
     public string App => app;
+
+    /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
+    public AppEntities? Entities { get; init; }
 
     public ValueTask<KvRead> GetAsync(
         KvKey key,
@@ -120,15 +124,38 @@ internal sealed class AppKvStore(
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
         CallerContext.Leave();
-        var deleted = await CommitAsync(new KvBatch().Delete(key), ct);
-        if (!deleted.IsCommitted)
-        {
-            return deleted;
-        }
+        return await new KeyEdit(this, key, ct).EraseAsync();
+    }
 
-        var partition = commits.PartitionOf(app, key.Span);
-        var until = deleted.Revision.Number;
-        return await KeyEraser.EraseAsync(commits, partition, key, until, ct) ?? deleted;
+    /// <inheritdoc cref="KeyEraser.EraseAsync"/>
+    public ValueTask<CommitResult?> ErasePastAsync(KvKey key, ulong until, CancellationToken ct) =>
+        KeyEraser.EraseAsync(commits, commits.PartitionOf(app, key.Span), key, until, ct);
+
+    public async ValueTask<PartitionId> PartitionOfAsync(KvKey key, CancellationToken ct)
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return commits.PartitionOf(app, key.Span);
+    }
+
+    public async ValueTask<Revision> GetRevisionAsync(
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var engine = commits.Engine;
+        using var snapshot = await engine.SnapshotAsync(
+            new PartitionId(app, partition),
+            default,
+            ct
+        );
+        var incarnation = (snapshot as ISnapshotIncarnation)?.Incarnation ?? engine.Incarnation;
+
+        // A partition without commits may not exist yet, so its incarnation is not decided.
+        return snapshot.Number == 0
+            ? default
+            : new Revision(incarnation, partition, snapshot.Number);
     }
 
     /// <summary>

@@ -88,8 +88,8 @@ public interface IKvStore
     /// operation fails or is cancelled, repeat it.
     /// </summary>
     /// <remarks>
-    /// Triggers functions as any deletion does. Backups and the history of invocations are not
-    /// changed.
+    /// Triggers functions as any deletion does. The key of an entity is also removed from all
+    /// indexes. Backups and the history of invocations are not changed.
     /// </remarks>
     /// <param name="key">
     /// The key. Its earlier values are erased even if the key no longer exists.
@@ -120,6 +120,17 @@ public interface IKvStore
         TimeSpan? lease = null,
         CancellationToken ct = default
     );
+
+    /// <summary>
+    /// Returns the revision of the latest commit. Later reads, scans and queries contain all changes up
+    /// to this revision, so a watch that starts there misses no change.
+    /// </summary>
+    /// <param name="partition">Number of the partition.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <returns>The revision. The default value if the partition has no commits.</returns>
+    /// <exception cref="StorageException">The store is closed or failed.</exception>
+    ValueTask<Revision> GetRevisionAsync(int partition = 0, CancellationToken ct = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot return its revision.");
 
     /// <summary>
     /// Returns every change after a revision in order and without gaps, until the watch is

@@ -122,6 +122,19 @@ public static class KvStoreBulkExtensions
 
     private static async ValueTask CommitAsync(IKvStore store, KvBatch batch, CancellationToken ct)
     {
+        if (await CommitWhenAcceptedAsync(store, batch, ct) is { IsCommitted: false } failed)
+        {
+            throw new KvWriteException(failed);
+        }
+    }
+
+    /// <summary>Commits a batch, and waits while the app has too many pending events.</summary>
+    internal static async ValueTask<CommitResult> CommitWhenAcceptedAsync(
+        IKvStore store,
+        KvBatch batch,
+        CancellationToken ct
+    )
+    {
         for (
             var delay = MinRetryDelay;
             ;
@@ -129,14 +142,9 @@ public static class KvStoreBulkExtensions
         )
         {
             var result = await store.CommitAsync(batch, ct);
-            if (result.IsCommitted)
-            {
-                return;
-            }
-
             if (result.Rejection != CommitRejection.Overloaded)
             {
-                throw new KvWriteException(result);
+                return result;
             }
 
             // Use the system clock, because a test clock may be stopped while the triggered functions

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster;
@@ -21,7 +20,6 @@ namespace Waverless.Nodes;
 /// <summary>A complete node with its store. It can be started and stopped once.</summary>
 internal sealed partial class Node : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, IKvStore> _stores = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _stopped = new(
         TaskCreationOptions.RunContinuationsAsynchronously
@@ -302,9 +300,6 @@ internal sealed partial class Node : IAsyncDisposable
 
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => Readiness.IsReady && Volatile.Read(ref _stops) == 0;
-
-    public IKvStore Store(string app) =>
-        _stores.GetOrAdd(app, name => new AppKvStore(name, _commits, Locks, _blobs, Readiness));
 
     public AppTimers Timers(string app) => new(app, _commits, Readiness);
 

@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Diagnostics.Runs;
+using Waverless.Entities.Maintenance;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -102,4 +103,7 @@ internal sealed record NodeParts
 
     /// <summary>The cluster of the node. Null for a single node.</summary>
     public IClusterConnector? Cluster { get; init; }
+
+    /// <summary>The entity types of the apps.</summary>
+    public EntityCatalog Entities { get; init; } = new();
 }

@@ -130,6 +130,9 @@ public sealed partial class FunctionContext
     /// <summary>Named placeholders in the key patterns of the function's triggers.</summary>
     internal KeyPlaceholders Placeholders { get; init; } = KeyPlaceholders.None;
 
+    /// <summary>The entity whose key started the invocation. Null unless a parameter takes it.</summary>
+    internal object? TriggerEntity { get; set; }
+
     /// <summary>
     /// Reads the value of a key into a buffer. Includes the function's own uncommitted writes.
     /// </summary>

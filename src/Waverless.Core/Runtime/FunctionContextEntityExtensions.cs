@@ -1,5 +1,8 @@
+using System.ComponentModel;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
+using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -108,6 +111,20 @@ public static class FunctionContextEntityExtensions
     public static EntityQuery<T> Query<T>(this FunctionContext context)
         where T : class, IEntity<T> => new(Open(context));
 
+    /// <summary>
+    /// Returns the entity that the function has declared with <c>TakesEntity</c>. Null if the entity does
+    /// not exist. Used by generated code.
+    /// </summary>
+    /// <typeparam name="T">Type of the entity.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static T? GetTriggerEntity<T>(this FunctionContext context)
+        where T : class, IEntity<T>
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return (T?)context.TriggerEntity;
+    }
+
     private static FunctionEntityStore Open(FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -123,4 +140,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntityStor
     public ValueTask<KvPage> ScanAsync(KvRange range) => context.ScanAsync(range);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch) => context.CommitAsync(batch);
+
+    public void RequestBuild(EntityKind kind) =>
+        context.Services.GetService<EntityCatalog>()?.Of(context.Address.App).RequestBuild(kind);
 }

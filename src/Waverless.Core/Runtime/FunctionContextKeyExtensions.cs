@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Text;
+using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -24,6 +24,7 @@ public static class FunctionContextKeyExtensions
     /// <summary>
     /// Returns the value of a named placeholder in the key that started the invocation. For the
     /// pattern <c>orders_{id}</c> and the key <c>orders_7</c>, the value of <c>id</c> is <c>7</c>.
+    /// Strings in the keys of entities are unescaped.
     /// </summary>
     /// <typeparam name="T">Type to parse the value as, with the invariant culture.</typeparam>
     /// <param name="context">Context of the invocation.</param>
@@ -66,7 +67,13 @@ public static class FunctionContextKeyExtensions
             return false;
         }
 
-        var text = Encoding.UTF8.GetString(utf8);
+        var text =
+            KeyPart.Read(utf8)
+            ?? throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"'{context.Address}' was started by the key '{context.Key}', whose '{placeholder}' "
+                    + "is the hash of a long string. Take the entity as a parameter instead."
+            );
         return T.TryParse(text, CultureInfo.InvariantCulture, out part)
             ? true
             : throw new InvocationRefusedException(

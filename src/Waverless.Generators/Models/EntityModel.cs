@@ -12,6 +12,7 @@ namespace Waverless.Generators.Models;
 /// <param name="Properties">Properties that can be indexed.</param>
 /// <param name="Indexes">Names of the properties of each index, separated by commas.</param>
 /// <param name="Unique">Positions of the unique indexes.</param>
+/// <param name="Copied">Names of the properties that the migration copies unchanged.</param>
 /// <param name="JsonContext">Full name of the JSON context. Null if there is none.</param>
 /// <param name="Json">How to read and write the type as JSON. Null if there is a context.</param>
 internal sealed record EntityModel(
@@ -23,6 +24,7 @@ internal sealed record EntityModel(
     EquatableArray<EntityProperty> Properties,
     EquatableArray<string> Indexes,
     EquatableArray<int> Unique,
+    EquatableArray<string> Copied,
     string? JsonContext,
     EntityShape? Json
 )

@@ -35,6 +35,13 @@ internal sealed class ParametersReader(
         method.Find(Names.Http) is not null
         || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
 
+    private bool IsStartedByKeysOnly =>
+        placeholders.HasTriggers
+        && method.Find(Names.Http) is null
+        && method.Find(Names.Rpc) is null
+        && method.Find(Names.Queue) is null
+        && method.Find(Names.OnDeadLetter) is null;
+
     public ParametersReadResult Read()
     {
         _arguments.AddRange(
@@ -154,6 +161,11 @@ internal sealed class ParametersReader(
                 : null;
         }
 
+        if (IsStartedByKeysOnly && parameter.Type.Find(Names.Entity) is not null)
+        {
+            return Entity(parameter);
+        }
+
         if (placeholders.Contains(parameter.Name))
         {
             return Part(parameter);
@@ -255,6 +267,15 @@ internal sealed class ParametersReader(
         return new Argument(Names.Of(parameter.Type), service.Value);
     }
 
+    private Argument Entity(Parameter parameter)
+    {
+        const string Entities = "global::Waverless.Runtime.FunctionContextEntityExtensions";
+        var type = Names.Of(parameter.Type);
+        var isOptional = ParameterShape.IsOptional(parameter) ? "true" : "false";
+        _requiredServices.Add($".TakesEntity<{type}>({isOptional})");
+        return new Argument(type, $"{Entities}.GetTriggerEntity<{type}>(context)!");
+    }
+
     private Argument? OfRequest(Parameter parameter)
     {
         var value = _request.Read(parameter, IsHttp, out var need, out var why);
@@ -290,13 +311,7 @@ internal sealed class ParametersReader(
 
     private Argument Json(Parameter parameter)
     {
-        var isKeyOnly =
-            placeholders.HasTriggers
-            && method.Find(Names.Http) is null
-            && method.Find(Names.Rpc) is null
-            && method.Find(Names.Queue) is null
-            && method.Find(Names.OnDeadLetter) is null;
-        if (isKeyOnly)
+        if (IsStartedByKeysOnly)
         {
             Report(
                 Rules.KeyWithoutTrigger,

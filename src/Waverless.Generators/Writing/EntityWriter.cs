@@ -73,11 +73,14 @@ internal static class EntityWriter
             var types = properties.Select(one =>
                 $"typeof({(one.IgnoresCase ? "global::System.StringComparer" : one.RuntimeType)})"
             );
-            var unique = entity.Unique.Contains(at) ? " { IsUnique = true }" : "";
+            var flags =
+                (entity.Unique.Contains(at) ? " IsUnique = true," : "")
+                + (index.All(entity.Copied.Contains) ? " IsCopiedByMigration = true," : "");
+            var initializer = flags.Length > 0 ? $" {{{flags.TrimEnd(',')} }}" : "";
             code.Line($", new {Namespace}.EntityIndex<{entity.Type}>(")
                 .Line($"    new string[] {{ {names} }},")
                 .Line($"    new global::System.Type[] {{ {string.Join(", ", types)} }},")
-                .Line($"    static (entity, key) => key{values}){unique}");
+                .Line($"    static (entity, key) => key{values}){initializer}");
         }
 
         code.Indent(-1).Line(");");

@@ -1,98 +1,115 @@
-using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Concurrency;
-using Waverless.Entities;
-using Waverless.Entities.Storing;
 using Waverless.Kv;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting.Entities;
 
-/// <summary>
-/// Builds the new indexes of an entity type and migrates entities that earlier versions of the program
-/// stored. Runs in the background after the host has started.
-/// </summary>
-internal sealed class IndexBuilder<T>(
-    string app,
+/// <summary>Builds the new indexes of an entity type in the background.</summary>
+/// <param name="entity">The entity type and its app.</param>
+/// <param name="isMigration">Whether to convert entities that earlier versions of the program stored.</param>
+/// <param name="services">The host's services.</param>
+/// <param name="time">Clock for delays.</param>
+internal sealed class IndexBuilder(
+    RegisteredEntity entity,
+    bool isMigration,
     IServiceProvider services,
-    TimeProvider time,
-    ILogger<IndexBuilder<T>> logger
-) : BackgroundService
-    where T : class, IEntity<T>
+    TimeProvider time
+)
 {
     private const int EntitiesPerMessage = 100_000;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HandoverDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan OwnerPollInterval = TimeSpan.FromMilliseconds(250);
 
-    private IndexBuild<T>? _build;
+    private readonly ILogger _logger = services.GetRequiredService<ILogger<IndexBuilder>>();
+    private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
+    private (long Read, long Converted)? _progress;
     private long _reported;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private string Subject => $"{entity.Kind.Name} in app '{entity.App}'";
+
+    /// <summary>Runs the build. Returns false if it was stopped or cannot succeed.</summary>
+    public async Task<bool> RunAsync(CancellationToken stopping)
     {
-        var store = services.GetRequiredKeyedService<IKvStore>(app);
-        var health = services.GetRequiredService<BackgroundHealth>();
-        var subject = $"{typeof(T).Name} in app '{app}'";
+        try
+        {
+            await WaitForOwnerAsync(stopping);
+            while (!await TryBuildAsync(stopping))
+            {
+                await Task.Delay(RetryDelay, time, stopping);
+            }
+
+            return true;
+        }
+        catch (Exception failure)
+        {
+            if (!stopping.IsCancellationRequested)
+            {
+                Log.IndexNotBuilt(_logger, failure, entity.Kind.Name, entity.App);
+                _health.GiveUp(WorkKind.IndexBuild, Subject, failure.Message);
+            }
+
+            return false;
+        }
+    }
+
+    private async Task WaitForOwnerAsync(CancellationToken stopping)
+    {
         var apps = services.GetRequiredService<Node>().Cluster?.Apps;
 
         // During a rolling update, the app's functions run on the owner. An owner with the old code
         // cannot read converted entities, and its writes would invalidate a new index.
-        if (apps?.IsOwnedByOtherVersion(app) == true)
+        if (apps?.IsOwnedByOtherVersion(entity.App) == true)
         {
-            while (apps.IsOwnedByOtherVersion(app))
+            while (apps.IsOwnedByOtherVersion(entity.App))
             {
-                await Task.Delay(OwnerPollInterval, time, stoppingToken);
+                await Task.Delay(OwnerPollInterval, time, stopping);
             }
 
             // Calls that have started on the former owner may still be running.
-            await Task.Delay(HandoverDelay, time, stoppingToken);
-        }
-
-        while (true)
-        {
-            try
-            {
-                await store.BuildIndexesAsync<T>(Report, stoppingToken);
-                health.Clear(WorkKind.IndexBuild, subject);
-                if (_build is { } done)
-                {
-                    Log.EntitiesUpdated(logger, typeof(T).Name, app, done.Read, done.Converted);
-                }
-
-                return;
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception invalid)
-                when (invalid is JsonException or InvalidOperationException or NotSupportedException
-                )
-            {
-                Log.IndexNotBuilt(logger, invalid, typeof(T).Name, app);
-                health.GiveUp(WorkKind.IndexBuild, subject, invalid.Message);
-                return;
-            }
-            catch (Exception failure) when (failure is KvWriteException or StorageException)
-            {
-                Log.IndexNotBuilt(logger, failure, typeof(T).Name, app);
-                health.Fail(WorkKind.IndexBuild, subject, failure.Message);
-            }
-
-            await Task.Delay(RetryDelay, time, stoppingToken);
+            await Task.Delay(HandoverDelay, time, stopping);
         }
     }
 
-    private void Report(IndexBuild<T> build)
+    private async Task<bool> TryBuildAsync(CancellationToken stopping)
     {
-        _build = build;
-        if (build.Read - _reported >= EntitiesPerMessage)
+        var (app, kind) = entity;
+        try
         {
-            _reported = build.Read;
-            Log.UpdatingEntities(logger, typeof(T).Name, app, build.Read, build.Converted);
+            var store = services.GetRequiredKeyedService<IKvStore>(app);
+            await kind.BuildAsync(store, isMigration, Report, stopping);
+        }
+        catch (Exception failure)
+            when (failure is KvWriteException or StorageException
+                && !stopping.IsCancellationRequested
+            )
+        {
+            Log.IndexNotBuilt(_logger, failure, kind.Name, app);
+            _health.Fail(WorkKind.IndexBuild, Subject, failure.Message);
+            return false;
+        }
+
+        _health.Clear(WorkKind.IndexBuild, Subject);
+
+        // The message means that no entity of an earlier version remains.
+        if (_progress is var (read, converted) && (isMigration || kind.Version == 1))
+        {
+            Log.EntitiesUpdated(_logger, kind.Name, app, read, converted);
+        }
+
+        return true;
+    }
+
+    private void Report(long read, long converted)
+    {
+        _progress = (read, converted);
+        if (read - _reported >= EntitiesPerMessage)
+        {
+            _reported = read;
+            Log.UpdatingEntities(_logger, entity.Kind.Name, entity.App, read, converted);
         }
     }
 }

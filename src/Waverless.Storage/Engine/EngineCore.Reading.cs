@@ -71,7 +71,10 @@ internal sealed partial class EngineCore
         var number = partition.LastFor(how);
         var time = ReadTime.Of(_context, partition).Frozen();
         var view = partition.OpenConfirmed(how) ?? _context.Keyspace.OpenSnapshot();
-        var snapshot = new ReadSnapshot(view, partition.Keys, number, time, _context.Limits.Kv);
+        var snapshot = new ReadSnapshot(view, partition.Keys, number, time, _context.Limits.Kv)
+        {
+            Incarnation = partition.Identity.Incarnation,
+        };
         try
         {
             _context.ThrowIfStale();

@@ -43,6 +43,7 @@ public sealed class KeyPartTests
                 {
                     var part = Encode(left);
                     Assert.Equal(left == right, part == Encode(right));
+                    Assert.Equal(left, KeyPart.Read(Encoding.UTF8.GetBytes(part)) ?? left);
                     Assert.InRange(part.Length, 1, KeyPart.BytesMax);
                     Assert.True(Pattern.Matches(Encoding.UTF8.GetBytes($"a_{part}_b")));
                 }

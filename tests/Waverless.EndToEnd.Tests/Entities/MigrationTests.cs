@@ -11,7 +11,7 @@ namespace Waverless.EndToEnd.Entities;
 public sealed class MigrationTests
 {
     private const string State = "~index/person_*/.ready";
-    private const string Migrated = "Last.3\n#3\n=Last.3 0=text";
+    private const string Migrated = "Last.2\n#3\n=Last.2 0=text";
 
     [Fact]
     public async Task Earlier_entities_are_converted_when_they_are_read()

@@ -129,6 +129,21 @@ public sealed class DataGuide
     }
 
     [Fact]
+    public async Task A_watch_continues_a_scan()
+    {
+        await using var host = await GuideHost.StartAsync();
+        var store = host.Store("shop");
+        await store.SetTextAsync("order_1", "tea");
+
+        var seen = await store.GetRevisionAsync();
+        var orders = await store.ScanAsync(KvRange.Prefix("order_"));
+        await store.SetTextAsync("order_2", "tea");
+
+        Assert.Single(orders.Entries);
+        Assert.Equal("order_2", $"{(await store.WatchAsync(seen).FirstAsync()).Key}");
+    }
+
+    [Fact]
     public async Task Changes_are_watched()
     {
         await using var host = await GuideHost.StartAsync();

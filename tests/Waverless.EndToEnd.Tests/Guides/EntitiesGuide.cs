@@ -119,6 +119,10 @@ public sealed partial record GuestV1(Guid Id, string Name);
 [Functions("hotel")]
 public static class HotelFunctions
 {
+    [KvTrigger("booking_{}"), Writes("guest-of_{}")]
+    public static async Task NoteGuestAsync(Booking booking, FunctionContext context) =>
+        await context.SetTextAsync($"guest-of_{booking.Id}", booking.Guest);
+
     [KvTrigger("wish_{room}"), Writes<Booking>, Writes("answer_{}")]
     public static async Task BookAsync(string room, KvKey key, FunctionContext context)
     {

@@ -24,6 +24,7 @@ internal static class CommitResponse
             { Status: CommitStatus.ConditionFailed } => StatusTable.ConditionFailed,
             { Status: CommitStatus.Unknown } => StatusTable.Unavailable,
             { Rejection: CommitRejection.TooLarge } => StatusTable.PayloadTooLarge,
+            { Rejection: CommitRejection.Malformed } => StatusTable.BadRequest,
             _ => StatusTable.Of(CommitFailures.StatusOf(result)),
         };
         return ProblemWriter.WriteAsync(context, kind, result.Reason ?? DescribeFailure(result));

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Entities.Maintenance;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
 
@@ -99,7 +100,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
             return;
         }
 
-        if (!TryCreateBatch(context, place.Key, out var batch))
+        if (CreateEdit(context, place) is not { } edit)
         {
             await RejectConditionAsync(context);
             return;
@@ -116,11 +117,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
                 context.Request,
                 context.RequestAborted
             );
-            value.AddTo(batch, lifetime);
-            await CommitResponse.WriteAsync(
-                context,
-                await store.CommitAsync(batch, context.RequestAborted)
-            );
+            await CommitResponse.WriteAsync(context, await value.CommitAsync(edit, lifetime));
         }
         catch (KvWriteException refused)
         {
@@ -130,43 +127,42 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
 
     private async Task DeleteAsync(HttpContext context, KeyLocation place)
     {
-        if (!TryCreateBatch(context, place.Key, out var batch))
+        if (CreateEdit(context, place) is not { } edit)
         {
             await RejectConditionAsync(context);
             return;
         }
 
-        var store = node.Store(place.Partition.App);
-        var result = await store.CommitAsync(batch.Delete(place.Key), context.RequestAborted);
-        if (result.IsCommitted && context.Request.Query["past"] == "true")
-        {
-            result = await store.EraseAsync(place.Key, context.RequestAborted);
-        }
-
-        await CommitResponse.WriteAsync(context, result);
+        var isErasure = context.Request.Query["past"] == "true";
+        await CommitResponse.WriteAsync(
+            context,
+            await (isErasure ? edit.EraseAsync() : edit.DeleteAsync())
+        );
     }
 
     /// <summary>
-    /// Creates a batch. If the query has a <c>revision</c> parameter, the batch commits only if the
-    /// key has that revision. Revision 0 requires that the key does not exist. Returns false if the
+    /// Prepares a change. If the query has a <c>revision</c> parameter, the change commits only if the
+    /// key has that revision. Revision 0 requires that the key does not exist. Returns null if the
     /// parameter is invalid.
     /// </summary>
-    private static bool TryCreateBatch(HttpContext context, KvKey key, out KvBatch batch)
+    private KeyEdit? CreateEdit(HttpContext context, KeyLocation place)
     {
-        batch = new KvBatch();
+        var (app, key) = (place.Partition.App, place.Key);
         var text = context.Request.Query["revision"].ToString();
         if (text.Length == 0)
         {
-            return true;
+            return node.Edit(app, key, null, context.RequestAborted);
         }
 
-        if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
-        {
-            return false;
-        }
-
-        _ = number == 0 ? batch.RequireAbsent(key) : batch.RequireRevision(key, number);
-        return true;
+        return ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? node.Edit(
+                app,
+                key,
+                batch =>
+                    _ = number == 0 ? batch.RequireAbsent(key) : batch.RequireRevision(key, number),
+                context.RequestAborted
+            )
+            : null;
     }
 
     private static Task RejectConditionAsync(HttpContext context) =>

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Management.Keys;
@@ -52,7 +53,15 @@ internal sealed class KeyValue : IAsyncDisposable
         }
     }
 
-    public void AddTo(KvBatch batch, TimeSpan? lifetime)
+    /// <summary>Commits the value, together with the index entries if the key belongs to an entity.</summary>
+    public ValueTask<CommitResult> CommitAsync(KeyEdit edit, TimeSpan? lifetime) =>
+        edit.SetAsync(
+            _blob is null ? _bytes : "blob"u8.ToArray(),
+            lifetime,
+            batch => AddTo(batch, lifetime)
+        );
+
+    private void AddTo(KvBatch batch, TimeSpan? lifetime)
     {
         _ = (_blob, lifetime) switch
         {

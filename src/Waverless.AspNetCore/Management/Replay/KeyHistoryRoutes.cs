@@ -198,28 +198,35 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             return;
         }
 
-        var batch = new KvBatch();
-        if (now.State == PastState.Absent)
+        void RequireUnchanged(KvBatch batch)
         {
-            // The key must not have changed since it was read. RequireAbsent would miss a write
-            // followed by a delete, so check a range that contains only this key.
-            byte[] next = [.. place.Key.Span, 0];
-            var since = Math.Max(now.Seen, now.Number);
-            batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);
-        }
-        else
-        {
-            batch.RequireRevision(place.Key, now.Number);
+            if (now.State == PastState.Absent)
+            {
+                // The key must not have changed since it was read. RequireAbsent would miss a write
+                // followed by a delete, so check a range that contains only this key.
+                byte[] next = [.. place.Key.Span, 0];
+                var since = Math.Max(now.Seen, now.Number);
+                batch.Commit.RequireRangeUnchanged(place.Key.Span, next, since);
+            }
+            else
+            {
+                batch.RequireRevision(place.Key, now.Number);
+            }
         }
 
-        _ =
+        var edit = node.Edit(
+            place.Partition.App,
+            place.Key,
+            RequireUnchanged,
+            context.RequestAborted
+        );
+        var committed = await (
             before.State == PastState.Absent
-                ? batch.Delete(place.Key)
-                : batch.Set(place.Key, before.Value);
-        var committed = await node.Store(place.Partition.App)
-            .CommitAsync(batch, context.RequestAborted);
+                ? edit.DeleteAsync()
+                : edit.SetAsync(before.Value, null, batch => batch.Set(place.Key, before.Value))
+        );
         await (
-            committed.Status == CommitStatus.ConditionFailed
+            committed is { Status: CommitStatus.ConditionFailed, Reason: null }
                 ? ChangedSinceAsync(context, place.Key, number)
                 : CommitResponse.WriteAsync(context, committed)
         );

@@ -35,6 +35,17 @@ internal static class IndexValue
         into.Write(End);
     }
 
+    /// <summary>Returns the bytes that follow a number of encoded values.</summary>
+    public static ReadOnlySpan<byte> Skip(ReadOnlySpan<byte> bytes, int count)
+    {
+        for (var value = 0; value < count; value++)
+        {
+            bytes = bytes[(bytes.IndexOf(End) + 1)..];
+        }
+
+        return bytes;
+    }
+
     /// <summary>
     /// Converts a local time to UTC, with the offset that its JSON contains. A time of unspecified kind
     /// counts as UTC, so that no key depends on the time zone.

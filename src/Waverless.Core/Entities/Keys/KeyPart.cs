@@ -53,6 +53,33 @@ internal static class KeyPart
     }
 
     /// <summary>
+    /// Returns the string that a part encodes. Text that is not the encoding of a string stays unchanged.
+    /// </summary>
+    /// <returns>Null if the string was truncated.</returns>
+    public static string? Read(ReadOnlySpan<byte> part)
+    {
+        var text = Encoding.UTF8.GetString(part);
+        if (!text.StartsWith(Marker, StringComparison.Ordinal) || text.Length > BytesMax)
+        {
+            return text;
+        }
+
+        if (
+            text.Length >= (2 * Marker.Length) + HashDigits
+            && text.AsSpan(..^HashDigits).EndsWith(Marker, StringComparison.Ordinal)
+            && text[^HashDigits..].All(char.IsAsciiHexDigitUpper)
+        )
+        {
+            return null;
+        }
+
+        var decoded = Uri.UnescapeDataString(text[Marker.Length..].Replace('-', '%'));
+        var encoded = new KeyBuffer();
+        WriteText(encoded, decoded);
+        return encoded.Written.SequenceEqual(part) ? decoded : text;
+    }
+
+    /// <summary>
     /// Hashes a string and appends the first <see cref="HashDigits"/> digits to a buffer.
     /// </summary>
     public static void WriteHash(KeyBuffer into, string text)

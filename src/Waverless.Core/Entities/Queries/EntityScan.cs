@@ -14,7 +14,7 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
     where T : class, IEntity<T>
 {
     private KvRange? _remaining = plan.Range;
-    private bool? _isComputed = plan.Index is null ? false : null;
+    private bool _isComputed;
     private HashSet<KvKey>? _seen;
 
     /// <summary>Returns the next entries. Null after the last one.</summary>
@@ -25,9 +25,10 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
             return null;
         }
 
-        _isComputed ??= !await IndexCheck.CanReadAsync(store, plan.Index!);
+        // Check before each page, because a rebuild deletes the entries.
+        _isComputed = _isComputed || !await CanScanAsync();
         var limited = range with { Limit = (int)Math.Min(count, int.MaxValue) };
-        var page = _isComputed.Value ? await ComputeAsync(limited) : await store.ScanAsync(limited);
+        var page = _isComputed ? await ComputeAsync(limited) : await store.ScanAsync(limited);
         _remaining = page.Next is { } next ? range.ContinueAt(next) : null;
 
         var entries = plan.Index is null
@@ -58,8 +59,7 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
 
     public async ValueTask<long> CountAsync()
     {
-        _isComputed ??= !await IndexCheck.CanReadAsync(store, plan.Index!);
-        if (_isComputed.Value)
+        if (!await CanScanAsync())
         {
             return await EntriesAsync(plan.Range).LongCountAsync();
         }
@@ -72,6 +72,9 @@ internal sealed class EntityScan<T>(IEntityStore store, QueryPlan<T> plan, long 
 
         return counted;
     }
+
+    private ValueTask<bool> CanScanAsync() =>
+        plan.Index is { } index ? IndexCheck.CanReadAsync(store, index) : new ValueTask<bool>(true);
 
     private async ValueTask<KvPage> ComputeAsync(KvRange range)
     {

@@ -76,30 +76,21 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     {
         _batch.Clear();
         state.Require(_batch, T.Entity.StateKey);
-        old.Require(_batch, key);
+        EntityWrite.Require(_batch, key, old.Revision);
         var isStateChanged = !state.IsKnownTo<T>();
         if (isStateChanged)
         {
-            await CompleteStateAsync(state);
+            await EntityWrite.CompleteStateAsync<T>(store, _batch, state);
         }
 
         var indexKeys = value is null ? [] : T.Entity.IndexKeysOf(value, key);
-        for (var at = 0; at < indexKeys.Length; at++)
+        if (
+            await EntityWrite.ClaimAsync<T>(store, _batch, old.IndexKeys, indexKeys) is
+            { } duplicate
+        )
         {
-            var index = T.Entity.Indexes[at];
-            if (
-                index.IsUnique
-                && (old.Revision is null || old.IndexKeys[at] != indexKeys[at])
-                && !await UniqueCheck.TryClaimAsync(store, _batch, index, indexKeys[at])
-            )
-            {
-                _isDuplicate = true;
-                return CommitResult.ConditionFailed(UniqueCheck.Condition) with
-                {
-                    Reason =
-                        $"Another {typeof(T).Name} has the same {string.Join(" and ", index.Properties)}.",
-                };
-            }
+            _isDuplicate = true;
+            return duplicate;
         }
 
         Write(old, value, indexKeys);
@@ -120,38 +111,16 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     /// <summary>Adds the changes of the entity and of its index entries to the batch.</summary>
     private void Write(StoredEntity old, T? value, KvKey[] indexKeys)
     {
-        for (var index = 0; index < old.IndexKeys.Length; index++)
-        {
-            if (value is null || old.IndexKeys[index] != indexKeys[index])
-            {
-                _batch.Delete(old.IndexKeys[index]);
-            }
-        }
-
         if (value is null)
         {
+            EntityWrite.ReplaceEntries(_batch, old.IndexKeys, [], [], null);
             _batch.Delete(key);
             return;
         }
 
         var json = T.Entity.Encode(value);
-        Set(key, json);
-        foreach (var entry in indexKeys)
-        {
-            Set(entry, json);
-        }
-    }
-
-    private void Set(KvKey target, byte[] json)
-    {
-        if (Lifetime is { } lifetime)
-        {
-            _batch.Set(target, json, lifetime);
-        }
-        else
-        {
-            _batch.Set(target, json);
-        }
+        EntityWrite.Set(_batch, key, json, Lifetime);
+        EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, Lifetime);
     }
 
     private StoredEntity Describe(KvEntry? entry) =>
@@ -161,24 +130,4 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
 
     private StoredEntity Describe(T? entity, ulong? revision) =>
         new(T.Entity, revision, entity is null ? [] : T.Entity.IndexKeysOf(entity, key));
-
-    /// <summary>
-    /// Writes the <see cref="IndexState"/> record. Called if the record is missing or lists indexes
-    /// that this program does not maintain, or lacks their encodings.
-    /// </summary>
-    private async ValueTask CompleteStateAsync(IndexState state)
-    {
-        var names =
-            state.Revision is not null
-                ? await IndexCheck.ReviseAsync<T>(store, state, isThorough: false)
-            : await IsFirstAsync() ? IndexCheck.Complete<T>()
-            : [];
-        _batch.Set(T.Entity.StateKey, IndexState.Encode(names));
-    }
-
-    private async ValueTask<bool> IsFirstAsync()
-    {
-        await using var all = store.AllAsync<T>().GetAsyncEnumerator();
-        return !await all.MoveNextAsync();
-    }
 }

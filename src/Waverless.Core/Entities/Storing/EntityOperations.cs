@@ -6,14 +6,17 @@ namespace Waverless.Entities.Storing;
 internal static class EntityOperations
 {
     /// <summary>Reads the entries of all entities of a type, in the order of their keys.</summary>
-    public static async IAsyncEnumerable<KvEntry> AllAsync<T>(this IEntityStore store)
-        where T : class, IEntity<T>
+    public static IAsyncEnumerable<KvEntry> AllAsync<T>(this IEntityStore store)
+        where T : class, IEntity<T> => store.ScanAllAsync(T.Entity.Range).Where(T.Entity.IsEntity);
+
+    /// <summary>Reads all pages of a range.</summary>
+    public static async IAsyncEnumerable<KvEntry> ScanAllAsync(this IEntityStore store, KvRange all)
     {
-        KvRange? rest = T.Entity.Range;
+        KvRange? rest = all;
         while (rest is { } range)
         {
             var page = await store.ScanAsync(range);
-            foreach (var entry in page.Entries.Where(T.Entity.IsEntity))
+            foreach (var entry in page.Entries)
             {
                 yield return entry;
             }

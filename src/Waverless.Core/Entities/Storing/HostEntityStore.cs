@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -12,6 +13,25 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
     private static readonly ConditionalWeakTable<IKvStore, EntityCache> Caches = [];
 
     private readonly EntityCache _cache = Caches.GetValue(store, static _ => new EntityCache());
+
+    /// <summary>Opens a store to write or query the entities of a type.</summary>
+    public static HostEntityStore For<T>(IKvStore store, CancellationToken ct)
+        where T : class, IEntity<T>
+    {
+        Register<T>(store);
+        return new HostEntityStore(store, ct);
+    }
+
+    /// <summary>Adds a type to the node's <see cref="EntityCatalog"/>.</summary>
+    public static void Register<T>(IKvStore store)
+        where T : class, IEntity<T>
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        (store as AppKvStore)?.Entities?.Add(EntityKind<T>.Instance);
+    }
+
+    public void RequestBuild(EntityKind kind) =>
+        (store as AppKvStore)?.Entities?.RequestBuild(kind);
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => store.GetAsync(key, ct);
 

@@ -1,3 +1,4 @@
+using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -24,6 +25,12 @@ internal interface IEntityStore
     void InvalidateState(KvKey key)
     {
         // Only stores that cache index states override this method.
+    }
+
+    /// <summary>Starts to build the missing indexes of a type in the background.</summary>
+    void RequestBuild(EntityKind kind)
+    {
+        // Only stores that run queries override this method.
     }
 
     /// <summary>Commits changes without triggering functions.</summary>

@@ -10,7 +10,10 @@ namespace Waverless.Entities.Storing;
 /// its progress, so the build can resume after a restart or on another node.
 /// </remarks>
 /// <param name="store">Store of the entities.</param>
-internal sealed class IndexBuild<T>(IEntityStore store)
+/// <param name="isMigration">
+/// Whether to start converting entities. A migration that has begun is always continued.
+/// </param>
+internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     where T : class, IEntity<T>
 {
     private const int EntitiesPerCommit = 200;
@@ -25,6 +28,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     private readonly KvBatch _batch = new();
     private int _limit = EntitiesPerCommit;
 
+    private bool _isConverting;
     private int _read;
     private int _converted;
 
@@ -33,6 +37,12 @@ internal sealed class IndexBuild<T>(IEntityStore store)
 
     /// <summary>Number of entities that this instance has converted.</summary>
     public long Converted { get; private set; }
+
+    private static string Migrated => IndexState.Migrated(EntityType<T>.Version);
+
+    /// <summary>The lines of the state that the build completes.</summary>
+    private IEnumerable<string> Goal =>
+        T.Entity.Parts.Where(part => _isConverting || part != Migrated);
 
     /// <summary>
     /// Commits the next step of the index build. If a concurrent write makes the commit fail, the
@@ -46,7 +56,14 @@ internal sealed class IndexBuild<T>(IEntityStore store)
     {
         var type = T.Entity;
         var state = await IndexState.ReadAsync(store, type.StateKey);
-        if (state.Revision is not null && !IndexCheck.IsVerified<T>(state))
+        _isConverting = isMigration || state.IsListed(Migrated);
+        var parts = Goal.Where(part => !state.Contains(part)).ToList();
+
+        // Like a write, a build removes the indexes of other programs from the state.
+        if (
+            state.Revision is not null
+            && (!IndexCheck.IsVerified<T>(state) || (parts.Count > 0 && !state.IsKnownTo<T>()))
+        )
         {
             var revised = await IndexCheck.ReviseAsync<T>(store, state, isThorough: true);
             _batch.Clear();
@@ -55,7 +72,6 @@ internal sealed class IndexBuild<T>(IEntityStore store)
             return await store.CommitQuietlyAsync(_batch);
         }
 
-        var parts = type.Parts.Where(part => !state.Contains(part)).ToList();
         if (parts.Count == 0)
         {
             return null;
@@ -109,9 +125,11 @@ internal sealed class IndexBuild<T>(IEntityStore store)
 
     private async ValueTask DeleteAsync(List<EntityIndex<T>> missing)
     {
-        foreach (var index in missing)
+        // Earlier versions of the program can use their indexes until entities are converted.
+        var replaced = _isConverting ? T.Entity.AllIndexNames.Except(T.Entity.Parts) : [];
+        foreach (var name in missing.Select(index => index.Name).Concat(replaced))
         {
-            var range = KvRange.Prefix(index.Prefix, DeletionsPerCommit);
+            var range = KvRange.Prefix($"{T.Entity.Area}{name}/", DeletionsPerCommit);
             var page = await store.ScanAsync(range);
             foreach (var entry in page.Entries)
             {
@@ -143,7 +161,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
 
             if (T.Entity.IsEntity(entry))
             {
-                bytes += entry.Value.Length * (1 + missing.Count);
+                bytes += entry.Value.Length * (1 + T.Entity.Indexes.Length);
                 Add(missing, entry);
             }
         }
@@ -157,9 +175,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         _batch.Set(
             T.Entity.StateKey,
             IndexState.Encode(
-                T.Entity.Parts.Concat(
-                    T.Entity.Indexes.Select(index => state.EncodingOf(index.Name)!.Line)
-                )
+                Goal.Concat(T.Entity.Indexes.Select(index => state.EncodingOf(index.Name)!.Line))
             )
         );
         _batch.Delete(T.Entity.BuildKey);
@@ -173,7 +189,7 @@ internal sealed class IndexBuild<T>(IEntityStore store)
         _read++;
         _batch.RequireRevision(entry.Key, entry.Number);
         var entity = T.Entity.Decode(entry);
-        if (EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version)
+        if (!_isConverting || EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version)
         {
             foreach (var index in missing)
             {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -18,20 +19,33 @@ internal static class IndexCheck
         where T : class, IEntity<T> =>
         [.. T.Entity.Parts, .. T.Entity.Indexes.Select(index => index.Encoding.Line)];
 
-    /// <summary>Returns whether a query can read an index.</summary>
+    /// <summary>Returns whether a query can read an index. Requests a build if one is needed.</summary>
     public static async ValueTask<bool> CanReadAsync<T>(IEntityStore store, EntityIndex<T> index)
         where T : class, IEntity<T>
     {
         var state = await IndexState.ReadAsync(store, T.Entity.StateKey);
-        return state.Contains(index.Name)
+        var isComplete = state.Contains(index.Name);
+        if (isComplete && state.Contains(index.Encoding.Line))
+        {
+            return true;
+        }
+
+        var stored = state.EncodingOf(index.Name);
+        var canRead =
+            isComplete
             && (
-                state.Contains(index.Encoding.Line)
-                || (
-                    state.EncodingOf(index.Name) is { } stored
-                        ? stored.Merge(index.Encoding, isSampled: false) is not null
-                        : await CompareAsync(store, index, EntriesPerQuery) is not Finding.Different
-                )
+                stored is not null
+                    ? stored.Merge(index.Encoding, isSampled: false) is not null
+                    : await CompareAsync(store, index, EntriesPerQuery) is not Finding.Different
             );
+
+        // Without a state, no entity method has written the keys, and other writes maintain no index.
+        if (state.Revision is not null && (!canRead || stored is not { IsSampled: false }))
+        {
+            store.RequestBuild(EntityKind<T>.Instance);
+        }
+
+        return canRead;
     }
 
     /// <summary>Returns whether each listed index is known to have the current encoding.</summary>

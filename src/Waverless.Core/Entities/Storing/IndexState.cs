@@ -24,6 +24,13 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     // check the same IndexState.
     private object? _knownTo;
 
+    /// <summary>Names of the indexes that are complete or are being built.</summary>
+    public IEnumerable<string> Indexes =>
+        Names
+            .Select(line => line.TrimStart(Building))
+            .Where(name => name is not ['=' or '#', ..])
+            .Distinct();
+
     public static async ValueTask<IndexState> ReadAsync(IEntityStore store, KvKey key) =>
         await store.GetAsync(key) is { } entry
             ? new IndexState(
@@ -41,6 +48,9 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     /// Returns an index name with the prefix that marks the index as still being built.
     /// </summary>
     public static string Unfinished(string index) => Building + index;
+
+    /// <summary>Returns the line that states that all entities have a version.</summary>
+    public static string Migrated(int version) => $"#{version}";
 
     /// <summary>Returns whether an index contains all entities.</summary>
     public bool Contains(string index) => Names.Contains(index);
@@ -82,15 +92,5 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     }
 
     /// <summary>Makes the batch commit only if the stored index state is unchanged.</summary>
-    public void Require(KvBatch batch, KvKey key)
-    {
-        if (Revision is { } revision)
-        {
-            batch.RequireRevision(key, revision);
-        }
-        else
-        {
-            batch.RequireAbsent(key);
-        }
-    }
+    public void Require(KvBatch batch, KvKey key) => EntityWrite.Require(batch, key, Revision);
 }

@@ -9,18 +9,4 @@ namespace Waverless.Entities.Storing;
 /// </param>
 /// <param name="Revision">Revision number of the entity. Null if it does not exist.</param>
 /// <param name="IndexKeys">Keys of its index entries, in the order of the indexes.</param>
-internal sealed record StoredEntity(object Type, ulong? Revision, KvKey[] IndexKeys)
-{
-    /// <summary>Adds the condition that the entity has not changed.</summary>
-    public void Require(KvBatch batch, KvKey key)
-    {
-        if (Revision is { } revision)
-        {
-            batch.RequireRevision(key, revision);
-        }
-        else
-        {
-            batch.RequireAbsent(key);
-        }
-    }
-}
+internal sealed record StoredEntity(object Type, ulong? Revision, KvKey[] IndexKeys);

@@ -24,7 +24,8 @@ internal static class UniqueCheck
         IEntityStore store,
         KvBatch batch,
         EntityIndex<T> index,
-        KvKey entry
+        KvKey entry,
+        HashSet<KvKey>? claimed
     )
         where T : class, IEntity<T>
     {
@@ -32,6 +33,11 @@ internal static class UniqueCheck
         if (HasNull(values.Span[index.PrefixLength..]))
         {
             return true;
+        }
+
+        if (claimed?.Add(values) == false)
+        {
+            return false;
         }
 
         KvKey guard = string.Create(
@@ -48,9 +54,7 @@ internal static class UniqueCheck
             }
         }
 
-        _ = before is { } present
-            ? batch.RequireRevision(guard, present.Number)
-            : batch.RequireAbsent(guard);
+        EntityWrite.Require(batch, guard, before?.Number);
         batch.Set(guard, []);
         return true;
     }

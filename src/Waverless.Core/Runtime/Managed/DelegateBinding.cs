@@ -72,6 +72,7 @@ internal sealed class DelegateBinding
                 ?? KeyPartArgument.TryBind(parameter, _declaration.Placeholders)
                 ?? InjectedArgument.TryBind(parameter, known)
         );
+        var entity = BindEntity(binders);
         var inputs = _parameters.Where(parameter => binders[parameter] is null).ToList();
         var payloads = FindPayloads(inputs, request);
         foreach (var input in inputs)
@@ -94,7 +95,7 @@ internal sealed class DelegateBinding
             _response
         );
         var endpoint = _declaration.Endpoint with { Parameters = [.. request.Bound] };
-        return (_declaration with { Endpoint = endpoint }).Bind(
+        return (_declaration with { Endpoint = endpoint, TriggerEntity = entity }).Bind(
             handler.InvokeAsync,
             payloads.Count < inputs.Count || request.ReadsQuery,
             request.Needs
@@ -104,6 +105,25 @@ internal sealed class DelegateBinding
                 payloads.Count == 0
                 && Array.TrueForAll(_parameters, parameter => IsOutsideBody(parameter, known)),
         };
+    }
+
+    /// <summary>Binds the parameter that takes the entity of a key event. Null if there is none.</summary>
+    private TriggerEntity? BindEntity(Dictionary<FunctionParameter, ParameterBinder?> binders)
+    {
+        var found = default(TriggerEntity);
+        foreach (var parameter in _declaration.Manifest.IsStartedByKeysOnly ? _parameters : [])
+        {
+            if (binders[parameter] is null && TriggerEntity.Find(parameter) is { } entity)
+            {
+                var why = found is null
+                    ? entity.Validate(_declaration.Manifest)
+                    : TriggerEntity.Several;
+                found = why is null ? entity : throw new SignatureException(why);
+                binders[parameter] = static context => context.TriggerEntity;
+            }
+        }
+
+        return found ?? _declaration.TriggerEntity;
     }
 
     /// <summary>

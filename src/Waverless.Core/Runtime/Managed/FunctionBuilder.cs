@@ -433,6 +433,8 @@ public sealed partial class FunctionBuilder
             ReadsQuery = _readsQuery,
             IgnoresPayload = _ignoresPayload,
             Endpoint = DeclareEndpoint(),
+            Entities = [.. _entities],
+            TriggerEntity = DeclareTriggerEntity(manifest),
             Reads = new RequestNeeds([.. _headers], _readsUser),
         };
     }

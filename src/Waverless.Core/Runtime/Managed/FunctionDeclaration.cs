@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Entities.Maintenance;
 
 namespace Waverless.Runtime.Managed;
 
@@ -29,6 +30,12 @@ internal sealed record FunctionDeclaration(
     /// <summary>Description of the function's HTTP endpoints.</summary>
     public EndpointDeclaration Endpoint { get; init; } = new();
 
+    /// <summary>The entity types that the function reads or writes.</summary>
+    public ImmutableArray<EntityKind> Entities { get; init; } = [];
+
+    /// <summary>The parameter that takes the entity of a key event. Null if there is none.</summary>
+    public TriggerEntity? TriggerEntity { get; init; }
+
     /// <summary>Combines the configuration with the handler that calls the function.</summary>
     /// <param name="handler">Handler that calls the function.</param>
     /// <param name="readsQuery">
@@ -44,7 +51,7 @@ internal sealed record FunctionDeclaration(
     ) =>
         new(
             Address,
-            handler,
+            TriggerEntity?.Wrap(handler) ?? handler,
             Placeholders,
             ReadsQuery || readsQuery,
             Reads.With(needs ?? RequestNeeds.None)

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Entities.Maintenance;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -25,6 +26,8 @@ internal sealed class FunctionRegistration
     public FunctionAddress Address => _declaration.Address;
 
     public FunctionManifest Manifest => _declaration.Manifest;
+
+    public IReadOnlyList<EntityKind> Entities => _declaration.Entities;
 
     /// <summary>
     /// Creates a registration for a delegate with any supported signature. Uses reflection.

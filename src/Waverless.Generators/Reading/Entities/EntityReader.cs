@@ -103,6 +103,7 @@ internal sealed class EntityReader
             ]),
             new EquatableArray<string>([.. indexes.Select(index => string.Join(",", index))]),
             new EquatableArray<int>([.. reader.Unique]),
+            new EquatableArray<string>([.. CopiedProperties.Of(_type, _compilation)]),
             context,
             json
         );

@@ -12,8 +12,11 @@ internal sealed class ReadSnapshot(
     ulong number,
     ReadTime time,
     KvLimits limits
-) : IReadSnapshot
+) : IReadSnapshot, ISnapshotIncarnation
 {
+    /// <inheritdoc />
+    public required uint Incarnation { get; init; }
+
     /// <inheritdoc />
     public ulong Number => number;
 

@@ -1,0 +1,129 @@
+using System.Text.Json;
+using Waverless.Entities.Storing;
+using Waverless.Kv;
+
+namespace Waverless.Entities.Maintenance;
+
+/// <summary>An entity type, for code that has only keys and stored values.</summary>
+internal abstract class EntityKind
+{
+    public abstract string Name { get; }
+
+    /// <inheritdoc cref="EntityType{T}.Version"/>
+    public abstract int Version { get; }
+
+    /// <inheritdoc cref="EntityType{T}.Area"/>
+    public abstract string Area { get; }
+
+    /// <summary>Encodings of the declared indexes, in their order.</summary>
+    public abstract IReadOnlyList<IndexEncoding> Indexes { get; }
+
+    /// <inheritdoc cref="EntityType{T}.IsEntity"/>
+    public abstract bool IsEntity(KvEntry entry);
+
+    /// <inheritdoc cref="IndexState.IsKnownTo{T}"/>
+    public abstract bool CanMaintain(IndexState state);
+
+    /// <summary>Returns the keys of an entity's index entries. Null if the value is invalid.</summary>
+    /// <param name="entry">The entity.</param>
+    /// <param name="error">Reason why the value is invalid. Null if it is valid.</param>
+    public abstract KvKey[]? FindIndexKeys(KvEntry entry, out string? error);
+
+    /// <summary>Adds the state and the unique values of a write to a batch.</summary>
+    /// <returns>The result that reports a duplicate. Null if there is none.</returns>
+    public abstract ValueTask<CommitResult?> PrepareWriteAsync(
+        IEntityStore store,
+        KvBatch batch,
+        IndexState state,
+        KvKey[] before,
+        KvKey[] after
+    );
+
+    /// <summary>Builds the missing indexes.</summary>
+    /// <param name="store">Store of the app.</param>
+    /// <param name="isMigration">Whether to convert entities of earlier versions too.</param>
+    /// <param name="stepped">Receives the numbers of read and converted entities after each step.</param>
+    /// <param name="ct">Interrupts the build.</param>
+    public abstract ValueTask BuildAsync(
+        IKvStore store,
+        bool isMigration,
+        Action<long, long>? stepped,
+        CancellationToken ct
+    );
+}
+
+/// <inheritdoc/>
+internal sealed class EntityKind<T> : EntityKind
+    where T : class, IEntity<T>
+{
+    public static EntityKind Instance { get; } = new EntityKind<T>();
+
+    public override string Name => typeof(T).Name;
+
+    public override int Version => EntityType<T>.Version;
+
+    public override string Area => T.Entity.Area;
+
+    public override IReadOnlyList<IndexEncoding> Indexes =>
+        [.. T.Entity.Indexes.Select(index => index.Encoding)];
+
+    public override bool IsEntity(KvEntry entry) => T.Entity.IsEntity(entry);
+
+    public override bool CanMaintain(IndexState state) => state.IsKnownTo<T>();
+
+    public override KvKey[]? FindIndexKeys(KvEntry entry, out string? error)
+    {
+        try
+        {
+            var entity = T.Entity.Decode(entry);
+            var key = T.Entity.KeyOf(entity);
+            error = key == entry.Key ? null : $"The properties belong to the key '{key}'.";
+            return error is null ? T.Entity.IndexKeysOf(entity, key) : null;
+        }
+        catch (Exception invalid) when (invalid is not OutOfMemoryException)
+        {
+            // Constructors and migrations are the user's code, whose messages can contain stored values.
+            error =
+                invalid is JsonException
+                    ? invalid.Message
+                    : $"Reading the value threw {invalid.GetType().Name}.";
+            return null;
+        }
+    }
+
+    public override async ValueTask<CommitResult?> PrepareWriteAsync(
+        IEntityStore store,
+        KvBatch batch,
+        IndexState state,
+        KvKey[] before,
+        KvKey[] after
+    )
+    {
+        if (!state.IsKnownTo<T>())
+        {
+            await EntityWrite.CompleteStateAsync<T>(store, batch, state);
+        }
+
+        return await EntityWrite.ClaimAsync<T>(store, batch, before, after);
+    }
+
+    public override async ValueTask BuildAsync(
+        IKvStore store,
+        bool isMigration,
+        Action<long, long>? stepped,
+        CancellationToken ct
+    )
+    {
+        var build = new IndexBuild<T>(HostEntityStore.For<T>(store, ct), isMigration);
+        while (await build.StepAsync() is { } result)
+        {
+            ct.ThrowIfCancellationRequested();
+            if (result.Status is CommitStatus.Rejected or CommitStatus.Unknown)
+            {
+                throw new KvWriteException(result);
+            }
+
+            stepped?.Invoke(build.Read, build.Converted);
+        }
+    }
+}

@@ -1,0 +1,278 @@
+using Waverless.Apps;
+using Waverless.Entities.Keys;
+using Waverless.Entities.Storing;
+using Waverless.Kv;
+
+namespace Waverless.Entities.Maintenance;
+
+/// <summary>
+/// Changes a key for a caller that has no entity type, such as an operator. If the key belongs to an
+/// entity, its index entries change in the same commit. A change that would make an index wrong is
+/// rejected as <see cref="CommitRejection.Malformed"/>.
+/// </summary>
+internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
+{
+    private const int Attempts = 16;
+
+    private readonly HostEntityStore _entities = new(store, ct);
+    private readonly KvBatch _batch = new();
+
+    // The indexes in which the commit leaves no earlier entry of the key.
+    private readonly HashSet<(IndexArea Area, string Index)> _cleared = [];
+    private List<IndexArea> _areas = [];
+
+    /// <summary>Adds the caller's conditions to a batch. Null if there are none.</summary>
+    public Action<KvBatch>? Require { get; init; }
+
+    /// <summary>Writes the key.</summary>
+    /// <param name="value">The value. For a blob, any bytes that are not JSON.</param>
+    /// <param name="lifetime">Time after which the value expires. Null if it does not expire.</param>
+    /// <param name="write">Adds the write of the key itself to a batch.</param>
+    public ValueTask<CommitResult> SetAsync(
+        ReadOnlyMemory<byte> value,
+        TimeSpan? lifetime,
+        Action<KvBatch> write
+    ) => CommitAsync(new KvEntry(key, value, 0), lifetime, write);
+
+    public ValueTask<CommitResult> DeleteAsync() =>
+        CommitAsync(null, null, batch => batch.Delete(key));
+
+    /// <summary>Deletes the key, its entries in all stored indexes, and its earlier values.</summary>
+    /// <returns>The result of the deletion, or of the first commit that failed.</returns>
+    public async ValueTask<CommitResult> EraseAsync()
+    {
+        var deleted = await DeleteAsync();
+        var last = deleted;
+        var remaining = _areas
+            .Where(area => area.Pattern.Matches(key.Span))
+            .SelectMany(area => area.Stored.Select(index => (area, index)))
+            .Except(_cleared);
+        foreach (var (area, index) in deleted.IsCommitted ? remaining : [])
+        {
+            await foreach (var entry in area.EntriesOfAsync(_entities, index, key))
+            {
+                // If the entity has been saved again, the entry can be current.
+                last = await store.CommitQuietlyAsync(
+                    new KvBatch().RequireAbsent(key).Delete(entry),
+                    ct
+                );
+                if (!last.IsCommitted)
+                {
+                    return last;
+                }
+            }
+        }
+
+        return deleted.IsCommitted
+            ? await store.ErasePastAsync(key, last.Revision.Number, ct) ?? deleted
+            : deleted;
+    }
+
+    private async ValueTask<CommitResult> CommitAsync(
+        KvEntry? value,
+        TimeSpan? lifetime,
+        Action<KvBatch> write
+    )
+    {
+        _areas = await FindAreasAsync();
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            _batch.Clear();
+            _cleared.Clear();
+            Require?.Invoke(_batch);
+            var conditions = _batch.Count;
+            foreach (var area in _areas)
+            {
+                var refusal = IndexKeys.Contains(key.Span)
+                    ? await CheckIndexKeyAsync(area, value)
+                    : await UpdateIndexesAsync(area, value, lifetime);
+                if (refusal is not null)
+                {
+                    return refusal.Value;
+                }
+            }
+
+            write(_batch);
+            var result = await store.CommitAsync(_batch, ct);
+            if (
+                result.Status != CommitStatus.ConditionFailed
+                || result.FailedCondition < conditions
+            )
+            {
+                return result;
+            }
+        }
+
+        return CommitResult.ConditionFailed(0) with
+        {
+            Reason =
+                $"Other writes kept changing '{key}' or its indexes; nothing was written. Try again.",
+        };
+    }
+
+    private async ValueTask<List<IndexArea>> FindAreasAsync()
+    {
+        var isIndexKey = IndexKeys.Contains(key.Span);
+        var own = key.Utf8[(isIndexKey ? IndexKeys.Prefix.Length : 0)..];
+        if (own.IsEmpty || (await store.PartitionOfAsync(key, ct)).Number != 0)
+        {
+            return [];
+        }
+
+        // The pattern of an entity begins with literal text.
+        var range = KvRange.Prefix(new KvKey((byte[])[.. "~index/"u8, own.Span[0]]));
+        var areas = await IndexArea.FindAsync(_entities, range);
+        return areas.FindAll(area =>
+            isIndexKey
+                ? $"{key}".StartsWith(area.Prefix, StringComparison.Ordinal)
+                : area.Pattern.Matches(key.Span)
+        );
+    }
+
+    /// <summary>Allows only changes of index keys that cannot affect the result of a query.</summary>
+    private async ValueTask<CommitResult?> CheckIndexKeyAsync(IndexArea area, KvEntry? value)
+    {
+        var state = await IndexState.ReadAsync(_entities, area.StateKey);
+        state.Require(_batch, area.StateKey);
+        var isAllowed =
+            key == area.StateKey ? value?.Value.IsEmpty ?? area.Stored.Count == 0
+            : key == area.BuildKey ? value is null
+            : !state.Indexes.Any(index => key.Span.StartsWith(area.RangeOf(index).From.Span));
+        return isAllowed
+            ? null
+            : Refuse(
+                $"The key belongs to the indexes of the entities '{area.Pattern}'. Change the entities "
+                    + $"instead. To rebuild the indexes, set '{area.StateKey}' to an empty value."
+            );
+    }
+
+    private async ValueTask<CommitResult?> UpdateIndexesAsync(
+        IndexArea area,
+        KvEntry? value,
+        TimeSpan? lifetime
+    )
+    {
+        var state = await IndexState.ReadAsync(_entities, area.StateKey);
+        var kind = store.Entities?.Find(area.Prefix);
+        state.Require(_batch, area.StateKey);
+        if (state.Revision is null || (!state.Indexes.Any() && kind is not { Indexes.Count: > 0 }))
+        {
+            return null;
+        }
+
+        var before = await FindEntriesAsync(area, state, kind);
+        if (value is not { } entry)
+        {
+            EntityWrite.ReplaceEntries(_batch, before, [], [], null);
+            return null;
+        }
+
+        if (
+            before.Length == 0
+            && KeyOwnership.CanBeForeign(area.Pattern, key.Span)
+            && !(kind?.IsEntity(entry) ?? KeyOwnership.ContainsKeyParts(area.Pattern, entry))
+        )
+        {
+            return null;
+        }
+
+        if (kind is null)
+        {
+            return Refuse(
+                $"The key belongs to the indexed entities '{area.Pattern}', but this node has no type "
+                    + "or several types for them. Save the entity with SaveAsync, or register its type "
+                    + $"with BuildIndexes<T>(\"{store.App}\")."
+            );
+        }
+
+        if (HasWrongVersion(entry.Value.Span, state, kind))
+        {
+            return Refuse(
+                $"The JSON of {kind.Name} must begin with {{\"~version\":{kind.Version},"
+            );
+        }
+
+        if (kind.FindIndexKeys(entry, out var error) is not { } after)
+        {
+            return Refuse($"The value is not a valid {kind.Name}. {error}");
+        }
+
+        EntityWrite.ReplaceEntries(_batch, before, after, entry.Value.Span, lifetime);
+        return await kind.PrepareWriteAsync(_entities, _batch, state, before, after);
+    }
+
+    /// <summary>Returns the key's entries in the listed indexes, and guards them with conditions.</summary>
+    private async ValueTask<KvKey[]> FindEntriesAsync(
+        IndexArea area,
+        IndexState state,
+        EntityKind? kind
+    )
+    {
+        var old = await _entities.GetAsync(key);
+        EntityWrite.Require(_batch, key, old?.Number);
+        if (old is not { } entry)
+        {
+            return [];
+        }
+
+        if (kind?.CanMaintain(state) == true)
+        {
+            if (kind.FindIndexKeys(entry, out _) is { } computed)
+            {
+                _cleared.UnionWith(
+                    state
+                        .Indexes.Where(index =>
+                            state.Contains(index) && state.EncodingOf(index) is { IsSampled: false }
+                        )
+                        .Select(index => (area, index))
+                );
+                return computed;
+            }
+
+            if (KeyOwnership.CanBeForeign(area.Pattern, key.Span) && HasOtherOwner(area, entry))
+            {
+                _cleared.UnionWith(area.Stored.Select(index => (area, index)));
+                return [];
+            }
+        }
+
+        // A build could add an entry behind the scan.
+        EntityWrite.Require(
+            _batch,
+            area.BuildKey,
+            (await _entities.GetAsync(area.BuildKey))?.Number
+        );
+        var found = new List<KvKey>();
+        foreach (var index in state.Indexes)
+        {
+            found.AddRange(await area.EntriesOfAsync(_entities, index, key).ToListAsync(ct));
+            _cleared.Add((area, index));
+        }
+
+        return [.. found];
+    }
+
+    private bool HasOtherOwner(IndexArea area, KvEntry entry) =>
+        _areas.Exists(other =>
+            other != area && KeyOwnership.ContainsKeyParts(other.Pattern, entry)
+        );
+
+    /// <summary>
+    /// Returns whether a value would be read as an earlier version by mistake, or would be missed by a
+    /// migration that has begun.
+    /// </summary>
+    private static bool HasWrongVersion(
+        ReadOnlySpan<byte> json,
+        IndexState state,
+        EntityKind kind
+    ) =>
+        EntityVersion.Of(json) is var version
+        && version < kind.Version
+        && (
+            state.IsListed(IndexState.Migrated(kind.Version))
+            || (version == EntityVersion.First && json.IndexOf("\"~version\""u8) >= 0)
+        );
+
+    private CommitResult Refuse(string why) =>
+        CommitResult.Rejected(CommitRejection.Malformed, $"'{key}' was not changed. {why}");
+}

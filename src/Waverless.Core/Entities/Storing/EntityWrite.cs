@@ -1,0 +1,92 @@
+using Waverless.Kv;
+
+namespace Waverless.Entities.Storing;
+
+/// <summary>Adds the parts of an entity's change to a batch.</summary>
+internal static class EntityWrite
+{
+    /// <summary>
+    /// Writes the <see cref="IndexState"/> record. Called if the record is missing or lists indexes
+    /// that this program does not maintain, or lacks their encodings.
+    /// </summary>
+    public static async ValueTask CompleteStateAsync<T>(
+        IEntityStore store,
+        KvBatch batch,
+        IndexState state
+    )
+        where T : class, IEntity<T>
+    {
+        var names =
+            state.Revision is not null
+                ? await IndexCheck.ReviseAsync<T>(store, state, isThorough: false)
+            : await store.AllAsync<T>().AnyAsync() ? []
+            : IndexCheck.Complete<T>();
+        batch.Set(T.Entity.StateKey, IndexState.Encode(names));
+    }
+
+    /// <summary>Claims the values that an entity gains in unique indexes.</summary>
+    /// <param name="store">Store of the entities.</param>
+    /// <param name="batch">The batch that writes the entity.</param>
+    /// <param name="before">Keys of the stored index entries.</param>
+    /// <param name="after">Keys of the new index entries, in the order of the indexes.</param>
+    /// <param name="claimed">Values of other entities in the batch. Null if there are none.</param>
+    /// <returns>The result that reports a duplicate. Null if there is none.</returns>
+    public static async ValueTask<CommitResult?> ClaimAsync<T>(
+        IEntityStore store,
+        KvBatch batch,
+        KvKey[] before,
+        KvKey[] after,
+        HashSet<KvKey>? claimed = null
+    )
+        where T : class, IEntity<T>
+    {
+        for (var at = 0; at < after.Length; at++)
+        {
+            var index = T.Entity.Indexes[at];
+            if (
+                index.IsUnique
+                && Array.IndexOf(before, after[at]) < 0
+                && !await UniqueCheck.TryClaimAsync(store, batch, index, after[at], claimed)
+            )
+            {
+                return CommitResult.ConditionFailed(UniqueCheck.Condition) with
+                {
+                    Reason =
+                        $"Another {typeof(T).Name} has the same {string.Join(" and ", index.Properties)}.",
+                };
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Replaces the index entries of an entity.</summary>
+    public static void ReplaceEntries(
+        KvBatch batch,
+        KvKey[] before,
+        KvKey[] after,
+        ReadOnlySpan<byte> json,
+        TimeSpan? lifetime
+    )
+    {
+        foreach (var entry in before)
+        {
+            if (Array.IndexOf(after, entry) < 0)
+            {
+                batch.Delete(entry);
+            }
+        }
+
+        foreach (var entry in after)
+        {
+            Set(batch, entry, json, lifetime);
+        }
+    }
+
+    public static void Set(KvBatch batch, KvKey key, ReadOnlySpan<byte> json, TimeSpan? lifetime) =>
+        _ = lifetime is { } span ? batch.Set(key, json, span) : batch.Set(key, json);
+
+    /// <summary>Adds the condition that a key has a revision. Null requires that it is absent.</summary>
+    public static void Require(KvBatch batch, KvKey key, ulong? revision) =>
+        _ = revision is { } number ? batch.RequireRevision(key, number) : batch.RequireAbsent(key);
+}

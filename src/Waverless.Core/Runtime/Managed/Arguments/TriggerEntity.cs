@@ -1,0 +1,112 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Waverless.Apps;
+using Waverless.Entities;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Runtime.Managed;
+
+/// <summary>The parameter that receives the entity whose key started the invocation.</summary>
+/// <param name="Name">Name of the entity type.</param>
+/// <param name="Pattern">Pattern of the entities' keys.</param>
+/// <param name="IsOptional">Whether the parameter accepts null.</param>
+/// <param name="Decode">Reads an entity. Returns null for a value of another type.</param>
+internal sealed record TriggerEntity(
+    string Name,
+    KeyPattern Pattern,
+    bool IsOptional,
+    Func<KvEntry, object?> Decode
+)
+{
+    public const string Several = "Several parameters are entities; expected at most one.";
+
+    public static TriggerEntity Of<T>(bool isOptional)
+        where T : class, IEntity<T> =>
+        new(
+            typeof(T).Name,
+            T.Entity.Pattern,
+            isOptional,
+            static entry => T.Entity.IsEntity(entry) ? T.Entity.Decode(entry) : null
+        );
+
+    /// <summary>Describes a parameter. Returns null if its type is not an entity.</summary>
+    [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
+    [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
+    public static TriggerEntity? Find(FunctionParameter parameter) =>
+        Array.Exists(
+            parameter.Type.GetInterfaces(),
+            one =>
+                one.IsGenericType
+                && one.GetGenericTypeDefinition() == typeof(IEntity<>)
+                && one.GetGenericArguments()[0] == parameter.Type
+        )
+            ? (TriggerEntity?)
+                typeof(TriggerEntity)
+                    .GetMethod(nameof(Of), BindingFlags.Static | BindingFlags.Public)!
+                    .MakeGenericMethod(parameter.Type)
+                    .Invoke(null, [parameter.IsOptional])
+            : null;
+
+    /// <summary>Returns the reason why a function cannot take the entity. Null if it can.</summary>
+    public string? Validate(FunctionManifest manifest)
+    {
+        var other = manifest
+            .Triggers.Select(trigger => trigger.Pattern)
+            .FirstOrDefault(pattern => !WithoutApp(pattern).Intersects(Pattern));
+        var hasDelete = manifest.Triggers.Any(trigger => trigger.Kind == KeyTriggerKind.Delete);
+        var why =
+            !manifest.IsStartedByKeysOnly || manifest.Timer is not null
+                ? "the function must have key triggers only"
+            : manifest.Batch is not null
+                ? "a batch has several keys; read the entities with FunctionContext.GetAsync"
+            : other is not null ? $"the trigger '{other}' matches none of its keys '{Pattern}'"
+            : hasDelete && !IsOptional && !manifest.ValueAtEvent
+                ? "a deleted entity cannot be read; make the parameter nullable, or set ValueAtEvent"
+            : null;
+        return why is null ? null : $"It takes the entity {Name}, but {why}.";
+    }
+
+    /// <summary>
+    /// Returns a handler that reads the entity first. If a required entity no longer exists, the event
+    /// completes without a call.
+    /// </summary>
+    public FunctionHandler Wrap(FunctionHandler handler) =>
+        async context =>
+        {
+            context.TriggerEntity = await ReadAsync(context);
+            return context.TriggerEntity is null && !IsOptional
+                ? InvocationResult.Completed()
+                : await handler(context);
+        };
+
+    private async ValueTask<object?> ReadAsync(FunctionContext context)
+    {
+        var key = context.GetKey();
+        var own = QualifiedKey.TrySplit(key.Span, out _, out var rest)
+            ? new KvKey(rest.ToArray())
+            : key;
+        if (context.Events is [{ Value: { } carried }])
+        {
+            return Decode(new KvEntry(own, carried, 0));
+        }
+
+        if (context.Trigger is TriggerKind.KeyDelete or TriggerKind.KeyExpired && !IsOptional)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"'{context.Address}' requires the deleted {Name} '{key}', but the event has no value, "
+                    + "for example because the value exceeds 16 KiB. Make the parameter nullable."
+            );
+        }
+
+        return await context.GetAsync(key) is { } entry ? Decode(entry with { Key = own }) : null;
+    }
+
+    private static KeyPattern WithoutApp(KeyPattern pattern) =>
+        pattern.App is null
+            ? pattern
+            : KeyPattern.Parse(
+                pattern.Text[(pattern.Text.IndexOf('/', StringComparison.Ordinal) + 1)..]
+            );
+}

@@ -1,0 +1,54 @@
+using Waverless.Entities.Maintenance;
+using Waverless.Kv;
+using Waverless.Maintenance;
+
+namespace Waverless.Hosting.Entities;
+
+/// <summary>Adds the defects of entity indexes to the result of an integrity check.</summary>
+internal static class IndexIntegrity
+{
+    public static async Task<IntegrityReport> AddToAsync(
+        Task<IntegrityReport> checking,
+        IStorageEngine engine,
+        EntityCatalog catalog,
+        CancellationToken ct
+    )
+    {
+        var report = await checking;
+        var (count, defects) = (report.DefectCount, report.Defects.ToList());
+        foreach (var partition in engine.Partitions.Where(one => one.Number == 0).ToList())
+        {
+            void Add(string defect)
+            {
+                count++;
+                if (defects.Count < IntegrityReport.DefectsMax)
+                {
+                    defects.Add($"{partition}: {defect}");
+                }
+            }
+
+            try
+            {
+                using var snapshot = await engine.SnapshotAsync(partition, default, ct);
+                await new IndexAudit(snapshot, catalog.Of(partition.App), Add, ct).RunAsync();
+            }
+            catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
+            {
+                // This node no longer owns the partition.
+            }
+            catch (Exception failure)
+                when (!report.IsSound && failure is not OperationCanceledException)
+            {
+                // Damaged records cannot be read, and the report already lists the damage.
+            }
+        }
+
+        return count == report.DefectCount
+            ? report
+            : report with
+            {
+                DefectCount = count,
+                Defects = defects,
+            };
+    }
+}
