@@ -200,6 +200,12 @@ internal static class Rules
         "If this wait loses, it still receives the next event; use '{0}.Race', or pass a timeout to the wait"
     );
 
+    public static readonly DiagnosticDescriptor BadWorkflow = Error(
+        "WVL050",
+        "The method cannot be a workflow",
+        "The method '{0}' cannot be a workflow: {1}"
+    );
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 

@@ -10,8 +10,6 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds workflows to a node.</summary>
 public static class WaverlessWorkflowExtensions
 {
-    private const string ReflectionMessage = "JSON by reflection; pass a JsonTypeInfo<T> instead.";
-
     /// <summary>
     /// Adds a workflow: code that can wait for days, and continues after restarts. Start it with
     /// <see cref="IWorkflows.StartAsync"/>.
@@ -30,14 +28,14 @@ public static class WaverlessWorkflowExtensions
     /// workflow.
     /// </param>
     /// <exception cref="ArgumentException">The address or the configuration is invalid.</exception>
-    [RequiresUnreferencedCode(ReflectionMessage)]
-    [RequiresDynamicCode(ReflectionMessage)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static IWaverlessBuilder AddWorkflow<TIn>(
         this IWaverlessBuilder builder,
         string address,
         Func<WorkflowContext, TIn, Task> code,
         Action<FunctionBuilder>? configure = null
-    ) => builder.AddWorkflow(address, code, TypeOf<TIn>(), configure);
+    ) => builder.AddWorkflow(address, code, WebJson.TypeOf<TIn>(), configure);
 
     /// <summary>Adds a workflow with a result.</summary>
     /// <typeparam name="TIn">Type of the input.</typeparam>
@@ -47,14 +45,21 @@ public static class WaverlessWorkflowExtensions
     /// <param name="code">Code of the workflow.</param>
     /// <param name="configure">Sets keys, limits and further triggers.</param>
     /// <exception cref="ArgumentException">The address or the configuration is invalid.</exception>
-    [RequiresUnreferencedCode(ReflectionMessage)]
-    [RequiresDynamicCode(ReflectionMessage)]
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public static IWaverlessBuilder AddWorkflow<TIn, TOut>(
         this IWaverlessBuilder builder,
         string address,
         Func<WorkflowContext, TIn, Task<TOut>> code,
         Action<FunctionBuilder>? configure = null
-    ) => builder.AddWorkflow(address, code, TypeOf<TIn>(), TypeOf<TOut>(), configure);
+    ) =>
+        builder.AddWorkflow(
+            address,
+            code,
+            WebJson.TypeOf<TIn>(),
+            WebJson.TypeOf<TOut>(),
+            configure
+        );
 
     /// <summary>Adds a workflow, without reflection.</summary>
     /// <typeparam name="TIn">Type of the input.</typeparam>
@@ -90,9 +95,4 @@ public static class WaverlessWorkflowExtensions
         JsonTypeInfo<TOut> output,
         Action<FunctionBuilder>? configure = null
     ) => builder.Add(WorkflowFunction.Create(address, code, input, output, configure));
-
-    [RequiresUnreferencedCode(ReflectionMessage)]
-    [RequiresDynamicCode(ReflectionMessage)]
-    private static JsonTypeInfo<T> TypeOf<T>() =>
-        (JsonTypeInfo<T>)WebJson.Options.GetTypeInfo(typeof(T));
 }

@@ -1,5 +1,6 @@
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Jobs;
 using Waverless.Nodes;
 using Waverless.Workflows;
 
@@ -133,9 +134,43 @@ internal sealed class IdleWait(TestSession session, Node node)
 
     /// <summary>Waits for the end of a workflow, at most for the test's time limit.</summary>
     /// <exception cref="TimeoutException">The workflow has not ended within the time limit.</exception>
-    public async ValueTask<Workflow?> WaitForWorkflowAsync(
+    public ValueTask<Workflow?> WaitForWorkflowAsync(
         Func<CancellationToken, ValueTask<Workflow?>> wait,
         Func<ValueTask<Workflow?>> find,
+        CancellationToken ct
+    ) =>
+        WaitForEndAsync(
+            wait,
+            find,
+            workflow =>
+                $"The workflow '{workflow?.Id}' has not ended after {Limit.TotalSeconds} s. "
+                + $"It is in the state {workflow?.State}, "
+                + $"and waits for: {workflow?.Error ?? string.Join(", ", workflow?.WaitsFor ?? [])}.",
+            ct
+        );
+
+    /// <summary>Waits for the end of a job, at most for the test's time limit.</summary>
+    /// <exception cref="TimeoutException">The job has not ended within the time limit.</exception>
+    public ValueTask<Job?> WaitForJobAsync(
+        Func<CancellationToken, ValueTask<Job?>> wait,
+        Func<ValueTask<Job?>> find,
+        CancellationToken ct
+    ) =>
+        WaitForEndAsync(
+            wait,
+            find,
+            job =>
+                $"The job '{job?.Id}' of '{job?.Function}' has not ended after {Limit.TotalSeconds} s. "
+                + $"It is in the state {job?.State}."
+                + (job?.DueAt is { } due ? $" It is due in {due - session.Clock.GetUtcNow()}." : "")
+                + (job?.Error is { } error ? $" Its last error was: {error.TrimEnd('.')}." : ""),
+            ct
+        );
+
+    private async ValueTask<T> WaitForEndAsync<T>(
+        Func<CancellationToken, ValueTask<T>> wait,
+        Func<ValueTask<T>> find,
+        Func<T, string> describe,
         CancellationToken ct
     )
     {
@@ -145,14 +180,11 @@ internal sealed class IdleWait(TestSession session, Node node)
         {
             return await wait(limit.Token);
         }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (limit.IsCancellationRequested && !ct.IsCancellationRequested)
         {
-            var workflow = await find();
             throw new TimeoutException(
-                $"The workflow '{workflow?.Id}' has not ended after {Limit.TotalSeconds} s. "
-                    + $"It is in the state {workflow?.State}, "
-                    + $"and waits for: {workflow?.Error ?? string.Join(", ", workflow?.WaitsFor ?? [])}. "
-                    + "In a test, time passes only in AdvanceAsync."
+                $"{describe(await find())} In a test, time passes only in AdvanceAsync."
             );
         }
     }

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Testing.Records;
 
 namespace Waverless.Testing;
 
@@ -35,10 +35,12 @@ public sealed record TestInvocation
     /// <summary>The payload as UTF-8 text.</summary>
     public string Text => Encoding.UTF8.GetString(Payload.Span);
 
-    /// <summary>Reads the payload as JSON.</summary>
+    internal FunctionJson Json { get; init; } = null!;
+
+    /// <summary>Reads the payload, with the function's JSON context if it has one.</summary>
     /// <typeparam name="T">Type of the payload.</typeparam>
     /// <exception cref="JsonException">The payload is not valid JSON for the type.</exception>
-    public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, WebJson.Options);
+    public T? Read<T>() => Json.Read<T>(Function, Payload.Span, contentType: null);
 
     /// <summary>Describes the invocation for the messages of failed assertions.</summary>
     public override string ToString() =>

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
-using Waverless.Binary;
+using Waverless.Testing.Records;
 
 namespace Waverless.Testing;
 
@@ -28,10 +28,12 @@ public sealed record TestMessage
     /// <summary>The message as UTF-8 text.</summary>
     public string Text => Encoding.UTF8.GetString(Payload.Span);
 
-    /// <summary>Reads the message as JSON.</summary>
+    internal FunctionJson Json { get; init; } = null!;
+
+    /// <summary>Reads the message, with the function's JSON context if it has one.</summary>
     /// <typeparam name="T">Type of the message.</typeparam>
     /// <exception cref="JsonException">The message is not valid JSON for the type.</exception>
-    public T? Read<T>() => JsonSerializer.Deserialize<T>(Payload.Span, WebJson.Options);
+    public T? Read<T>() => Json.Read<T>(Function, Payload.Span, contentType: null);
 
     /// <summary>Returns a description of the message for assertion failures.</summary>
     public override string ToString() => $"{Function}: {Text}";

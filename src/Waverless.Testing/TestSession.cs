@@ -16,11 +16,11 @@ internal sealed class TestSession
     private readonly Lock _lock = new();
     private WaverlessTestHost? _host;
 
-    public TestSession(IOptions<WaverlessTestOptions> options)
+    public TestSession(IOptions<WaverlessTestOptions> options, AppSources sources)
     {
         Options = options.Value;
         Clock = new TestClock(Options.StartTime, Activity);
-        Recorder = new NodeRecorder { Now = Clock.GetUtcNow };
+        Recorder = new NodeRecorder { Now = Clock.GetUtcNow, Json = new(sources.Functions) };
         Probe = new NodeProbe
         {
             Activity = Activity,

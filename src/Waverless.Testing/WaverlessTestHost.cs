@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Events;
@@ -33,6 +34,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         Faults.Engine = services.GetRequiredService<IStorageEngine>() as MemoryStorageEngine;
         _idle = new IdleWait(session, _node);
         _node.Workflows.LimitWait = _idle.WaitForWorkflowAsync;
+        _node.Jobs.LimitWait = _idle.WaitForJobAsync;
     }
 
     /// <summary>Services of the host.</summary>
@@ -153,7 +155,10 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     }
 
     /// <summary>Calls a function and waits for its response.</summary>
-    /// <param name="function">Address of the function, as <c>app/function</c>.</param>
+    /// <param name="function">
+    /// Address of the function, as <c>app/function</c>. Route values and query parameters follow as a
+    /// query string: <c>hr/claims?id=7&amp;page=2</c>.
+    /// </param>
     /// <param name="payload">
     /// Input of the function. Text and bytes are passed unchanged, and other objects as JSON.
     /// </param>
@@ -169,14 +174,17 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     )
     {
         using var outside = CallerContext.Suspend();
-        return InvokeAsync(new InvocationRequest(function, ToPayload(payload)), ct);
+        return InvokeAsync(ToRequest(function, payload, user: null), ct);
     }
 
     /// <summary>
     /// Calls a function as a user and waits for its response. The function's authorization
     /// requirements are not checked.
     /// </summary>
-    /// <param name="function">Address of the function, as <c>app/function</c>.</param>
+    /// <param name="function">
+    /// Address of the function, as <c>app/function</c>. Route values and query parameters follow as a
+    /// query string: <c>hr/claims?id=7&amp;page=2</c>.
+    /// </param>
     /// <param name="user">The user that the function receives.</param>
     /// <param name="payload">
     /// Input of the function. Text and bytes are passed unchanged, and other objects as JSON.
@@ -191,7 +199,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     )
     {
         using var outside = CallerContext.Suspend();
-        return InvokeAsync(new InvocationRequest(function, ToPayload(payload)) { User = user }, ct);
+        return InvokeAsync(ToRequest(function, payload, user), ct);
     }
 
     /// <summary>
@@ -201,7 +209,10 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// <typeparam name="T">Class with <c>[FunctionClient]</c>.</typeparam>
     public T GetClient<T>()
         where T : class =>
-        ActivatorUtilities.CreateInstance<T>(Services, new FunctionCaller(new TestInvoker(this)));
+        ActivatorUtilities.CreateInstance<T>(
+            Services,
+            new FunctionCaller(new TestInvoker(this)) { Services = Services }
+        );
 
     /// <summary>Calls a function and reads its response as JSON.</summary>
     /// <typeparam name="T">Type of the response.</typeparam>
@@ -213,7 +224,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     )
     {
         CallerContext.Leave();
-        return Read<T>(await Invoke(function, payload, ct));
+        return Read<T>(function, await Invoke(function, payload, ct));
     }
 
     /// <summary>Calls a function as a user and reads its response as JSON.</summary>
@@ -227,7 +238,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     )
     {
         CallerContext.Leave();
-        return Read<T>(await Invoke(function, user, payload, ct));
+        return Read<T>(function, await Invoke(function, user, payload, ct));
     }
 
     /// <summary>
@@ -315,10 +326,33 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         return await _idle.WithTimeoutAsync(running, ct);
     }
 
-    private static T? Read<T>(in InvocationResult result) =>
-        WebJson.Read(result.Body.Span, result.ContentType, WebJson.TypeOf<T>());
+    private static FunctionAddress AddressOf(string function)
+    {
+        ArgumentNullException.ThrowIfNull(function);
+        return FunctionAddress.Parse(function.Split('?')[0]);
+    }
 
-    private static Payload ToPayload(object? payload) =>
+    private T? Read<T>(string function, in InvocationResult result) =>
+        _session.Recorder.Json.Read<T>(AddressOf(function), result.Body.Span, result.ContentType);
+
+    private InvocationRequest ToRequest(string function, object? input, ClaimsPrincipal? user)
+    {
+        var address = AddressOf(function);
+        var payload = ToPayload(address, input);
+        if (function.Split('?', 2) is [_, var query])
+        {
+            // A line break would end the query string in the encoded arguments.
+            payload = RequestInput.ToPayload(
+                [],
+                query.Replace("\n", "%0A", StringComparison.Ordinal),
+                payload
+            );
+        }
+
+        return user is null ? new(address, payload) : new(address, payload) { User = user };
+    }
+
+    private Payload ToPayload(FunctionAddress function, object? payload) =>
         payload switch
         {
             null => Payload.None,
@@ -326,7 +360,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             byte[] bytes => Payload.From(bytes),
             ReadOnlyMemory<byte> bytes => Payload.From(bytes),
             Payload given => given,
-            _ => Payload.From(WebJson.Write(payload), WebJson.MediaType),
+            _ => Payload.From(_session.Recorder.Json.Write(function, payload), WebJson.MediaType),
         };
 
     private sealed class TestInvoker(WaverlessTestHost host) : IFunctionInvoker

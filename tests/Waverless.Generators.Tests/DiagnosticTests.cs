@@ -47,6 +47,49 @@ public sealed class DiagnosticTests
             { "WVL012", "[Function] public void F(byte[] a, Order b) { }", "'a' and 'b'" },
             { "WVL013", "[Function] public void F(KvKey key) { }", "[KvTrigger]" },
             { "WVL013", "[KvTrigger(\"k\")] public void F(Order order) { }", "GetJsonAsync" },
+            { "WVL050", "[Workflow] public Task F() => null!;", "type WorkflowContext" },
+            { "WVL050", "[Function] public Task F(WorkflowContext w) => null!;", "no [Workflow]" },
+            { "WVL050", "[Workflow] public int F(WorkflowContext w) => 1;", "returns a Task" },
+            {
+                "WVL050",
+                "[Workflow] public Task<int> F(WorkflowContext w) => null!;",
+                "typeof(int)"
+            },
+            {
+                "WVL050",
+                "[Workflow] public Task F(WorkflowContext w, int a) => null!;",
+                "typeof(int)"
+            },
+            {
+                "WVL050",
+                "[Workflow] public Task F(WorkflowContext w, Order a, string b) => null!;",
+                "second input"
+            },
+            {
+                "WVL050",
+                "[Workflow] public Task F(WorkflowContext w, FunctionContext c) => null!;",
+                "one invocation"
+            },
+            {
+                "WVL050",
+                "[Workflow] public Task F(WorkflowContext w, string a = \"x\") => null!;",
+                "default value"
+            },
+            {
+                "WVL050",
+                "[Workflow, HttpTrigger(\"{a}\")] public Task F(WorkflowContext w, string a) => null!;",
+                "only the payload"
+            },
+            {
+                "WVL050",
+                "[Workflow, KvTrigger(\"k\")] public Task F(WorkflowContext w, Order a) => null!;",
+                "is the key"
+            },
+            {
+                "WVL050",
+                "[Workflow, Batch(2, 1)] public Task F(WorkflowContext w) => null!;",
+                "[Batch]"
+            },
             { "WVL014", "[Function] public Random F() => null!;", "typeof(Random)" },
             { "WVL014", "[Function] public IAsyncEnumerable<int> F() => null!;", "typeof(int)" },
             { "WVL014", "[Function] public Task<Task> F() => null!;", "expected void" },
@@ -125,7 +168,8 @@ public sealed class DiagnosticTests
     ) =>
         Check(
             rule,
-            $"[Functions(\"a\", Json = typeof(ShopJson))] public class C {{ {method} }}",
+            "using Waverless.Workflows; "
+                + $"[Functions(\"a\", Json = typeof(ShopJson))] public class C {{ {method} }}",
             expected
         );
 
@@ -167,6 +211,32 @@ public sealed class DiagnosticTests
                     StringComparison.Ordinal
                 )
         );
+    }
+
+    [Fact]
+    public void A_client_keeps_its_own_method_for_a_message()
+    {
+        var compiled = Compiled.Of(
+            """
+            [Functions("a")]
+            public class C
+            {
+                [QueueTrigger] public void Mail(string text) { }
+                [QueueTrigger] public byte[] Scan(byte[] options) => options;
+                [QueueTrigger] public void Sweep() { }
+            }
+
+            [FunctionClient(typeof(C))]
+            public partial class Client
+            {
+                public Task EnqueueMailAsync(string text) => EnqueueMailJobAsync(text);
+            }
+            """
+        );
+
+        Assert.Empty(compiled.Findings);
+        Assert.Empty(compiled.Complaints);
+        Assert.DoesNotContain("EnqueueMailAsync", compiled.Files["Client.Client.g.cs"]);
     }
 
     [Fact]

@@ -1,15 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 
 namespace Waverless.Binary;
 
-/// <summary>
-/// Default JSON settings of .NET code: the web defaults of System.Text.Json, with the items of tuples.
-/// </summary>
+/// <summary>Default JSON settings of .NET code: the web defaults of System.Text.Json.</summary>
 internal static class WebJson
 {
     public const string MediaType = "application/json";
@@ -20,7 +17,7 @@ internal static class WebJson
     {
         [RequiresUnreferencedCode(ReflectionWarning)]
         [RequiresDynamicCode(ReflectionWarning)]
-        get => field ??= CreateOptions();
+        get => JsonSerializerOptions.Web;
     }
 
     /// <summary>Returns the JSON metadata of a type.</summary>
@@ -32,99 +29,50 @@ internal static class WebJson
     [RequiresDynamicCode(ReflectionWarning)]
     public static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 
-    /// <summary>
-    /// Returns the metadata for writing the input of a function. A subtype that a base type declares with
-    /// <see cref="JsonDerivedTypeAttribute"/> gets its discriminator, because the receiver may expect that
-    /// base type.
-    /// </summary>
-    [RequiresUnreferencedCode(ReflectionWarning)]
-    [RequiresDynamicCode(ReflectionWarning)]
-    public static JsonTypeInfo<T> InputOf<T>() => Input<T>.Type ??= CreateInput<T>();
-
-    /// <summary>Serializes a value by its run-time type, with the discriminator that it may have.</summary>
+    /// <summary>Serializes a payload by its run-time type.</summary>
+    /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
     [RequiresUnreferencedCode(ReflectionWarning)]
     [RequiresDynamicCode(ReflectionWarning)]
     public static byte[] Write(object? value) =>
-        JsonSerializer.SerializeToUtf8Bytes(value, Options);
+        JsonCodec
+            .Of(Options.GetTypeInfo(value?.GetType() ?? typeof(object)))
+            .WritePayload(value, isDeclared: false);
 
     /// <summary>Reads the response of a function. Text that is not JSON is accepted for strings.</summary>
+    /// <exception cref="JsonException">The body is not valid for the type.</exception>
     public static T? Read<T>(ReadOnlySpan<byte> body, string? contentType, JsonTypeInfo<T> type) =>
-        body.IsEmpty ? default
-        : typeof(T) == typeof(string)
-        && contentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true
+        typeof(T) == typeof(string) && IsText(body, contentType)
             ? (T)(object)Encoding.UTF8.GetString(body)
-        : JsonSerializer.Deserialize(body, type);
+        : body.IsEmpty ? default
+        : JsonCodec.Read(body, type);
 
-    [RequiresUnreferencedCode(ReflectionWarning)]
-    [RequiresDynamicCode(ReflectionWarning)]
-    private static JsonSerializerOptions CreateOptions()
+    /// <summary>Returns whether a body is text, as opposed to a JSON string, null or other bytes.</summary>
+    private static bool IsText(ReadOnlySpan<byte> body, string? contentType)
     {
-        var options = new JsonSerializerOptions(JsonSerializerOptions.Web);
-        options.TypeInfoResolver = options.TypeInfoResolver?.WithAddedModifier(AddTupleItems);
-        options.MakeReadOnly();
-        return options;
-    }
-
-    // The items are fields, which the serializer otherwise omits.
-    [RequiresUnreferencedCode(ReflectionWarning)]
-    [RequiresDynamicCode(ReflectionWarning)]
-    private static void AddTupleItems(JsonTypeInfo type)
-    {
-        if (
-            type is not { Kind: JsonTypeInfoKind.Object, Type.IsValueType: true }
-            || !type.Type.IsAssignableTo(typeof(ITuple))
-        )
+        if (contentType?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true)
         {
-            return;
+            return true;
         }
 
-        foreach (var item in type.Type.GetFields())
-        {
-            var property = type.CreateJsonPropertyInfo(
-                item.FieldType,
-                JsonNamingPolicy.CamelCase.ConvertName(item.Name)
-            );
-            (property.Get, property.Set) = (item.GetValue, item.SetValue);
-            type.Properties.Add(property);
-        }
+        return !body.IsEmpty && Utf8.IsValid(body) && !IsJsonString(body);
     }
 
-    [RequiresUnreferencedCode(ReflectionWarning)]
-    [RequiresDynamicCode(ReflectionWarning)]
-    private static JsonTypeInfo<T> CreateInput<T>()
+    /// <summary>Returns whether bytes are one JSON string or <c>null</c>.</summary>
+    public static bool IsJsonString(ReadOnlySpan<byte> json)
     {
-        var bases = typeof(T).GetInterfaces().ToList();
-        for (var type = typeof(T).BaseType; type is not null; type = type.BaseType)
+        if (json.TrimStart(" \t\r\n"u8) is not [(byte)'"' or (byte)'n', ..])
         {
-            bases.Insert(0, type);
+            return false;
         }
 
-        var declaring = bases.Find(type =>
-            type.GetCustomAttributes(typeof(JsonDerivedTypeAttribute), inherit: false)
-                .Any(derived => ((JsonDerivedTypeAttribute)derived).DerivedType == typeof(T))
-        );
-        return declaring is null || TypeOf<T>().PolymorphismOptions is not null
-            ? TypeOf<T>()
-            : JsonMetadataServices.CreateValueInfo<T>(
-                Options,
-                new AsBase<T>(Options.GetTypeInfo(declaring))
-            );
-    }
-
-    private static class Input<T>
-    {
-        public static JsonTypeInfo<T>? Type { get; set; }
-    }
-
-    private sealed class AsBase<T>(JsonTypeInfo declaring) : JsonConverter<T>
-    {
-        public override T? Read(
-            ref Utf8JsonReader reader,
-            Type typeToConvert,
-            JsonSerializerOptions options
-        ) => (T?)JsonSerializer.Deserialize(ref reader, declaring);
-
-        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
-            JsonSerializer.Serialize(writer, value, declaring);
+        try
+        {
+            var reader = new Utf8JsonReader(json);
+            return reader.Read() && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
     }
 }

@@ -10,7 +10,8 @@ namespace Waverless.Functions;
 /// </summary>
 /// <remarks>
 /// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host code
-/// without a scope passes <c>new FunctionCaller(invoker)</c> to the client's constructor.
+/// without a scope passes <see cref="FunctionCaller.Create"/> to the client's constructor. The client also
+/// has methods that send messages and jobs, and that start workflows.
 /// </remarks>
 /// <param name="functions">Class with <see cref="FunctionsAttribute"/>.</param>
 /// <seealso cref="FunctionCall{T}"/>

@@ -7,6 +7,7 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Functions;
 
@@ -188,7 +189,7 @@ public sealed class FunctionResponse
         }
 
         var type = types(_value.GetType());
-        var body = JsonSerializer.SerializeToUtf8Bytes(_value, type);
+        var body = WebPayload.Write(context, _value, type);
         var result = InvocationResult.Completed(body, WebJson.MediaType) with { Head = head };
         return context.Protect(result, _value, type);
     }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Concurrency;
 
 namespace Waverless.Invocations;
@@ -39,7 +40,7 @@ public static class FunctionInvokerJsonExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
-        var body = JsonSerializer.SerializeToUtf8Bytes(input, inputType);
+        var body = JsonCodec.WritePayload(input, inputType);
         var payload = Payload.From(body, "application/json");
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
         if (!result.IsCompleted)
@@ -60,9 +61,7 @@ public static class FunctionInvokerJsonExtensions
 
         try
         {
-            return result.Body.IsEmpty
-                ? default
-                : JsonSerializer.Deserialize(result.Body.Span, outputType);
+            return WebJson.Read(result.Body.Span, result.ContentType, outputType);
         }
         catch (JsonException e)
         {

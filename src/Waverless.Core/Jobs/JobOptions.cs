@@ -50,6 +50,9 @@ public sealed record JobOptions
     /// <inheritdoc cref="MessageOptions.IsJson"/>
     internal bool IsJson { get; init; }
 
+    /// <inheritdoc cref="MessageOptions.Carried"/>
+    internal string? Carried { get; init; }
+
     internal static JobOptions Default { get; } = new();
 
     /// <summary>Returns options for a JSON payload.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Kv;
@@ -54,7 +53,7 @@ public static class JobsExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(jobs);
-        var payload = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var payload = JsonCodec.WritePayload(value, type);
         return jobs.EnqueueAsync(function, payload, JobOptions.ForJson(options), ct);
     }
 
@@ -68,5 +67,5 @@ public static class JobsExtensions
         T value,
         JobOptions? options = null,
         CancellationToken ct = default
-    ) => jobs.EnqueueJsonAsync(function, value, WebJson.InputOf<T>(), options, ct);
+    ) => jobs.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>(), options, ct);
 }

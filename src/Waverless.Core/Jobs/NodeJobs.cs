@@ -16,6 +16,14 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
 
     public JobQueue Queue { get; } = new(commits);
 
+    /// <summary>Limits a wait for a job. Receives the wait and a lookup. Set only by the test host.</summary>
+    public Func<
+        Func<CancellationToken, ValueTask<Job?>>,
+        Func<ValueTask<Job?>>,
+        CancellationToken,
+        ValueTask<Job?>
+    >? LimitWait { get; set; }
+
     public async ValueTask<string> EnqueueAsync(
         string function,
         ReadOnlyMemory<byte> payload = default,
@@ -29,7 +37,7 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
         var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen);
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
         var trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default;
-        var queued = await Queue.EnqueueAsync(message, trace, ct);
+        var queued = await Queue.EnqueueAsync(message, trace with { Carried = chosen.Carried }, ct);
         return queued.Result.IsCommitted
             ? queued.Id?.ToString()
                 ?? throw new KvWriteException(
@@ -61,15 +69,15 @@ internal sealed class NodeJobs(CommitPipeline commits, JobRuns runs, NodeReadine
     public ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return JobId.TryParse(id, out var parsed)
-            ? runs.WaitAsync(
-                parsed,
-                () => FindAsync(id, ct),
-                static job => job.HasEnded,
-                MaxPollDelay,
-                ct
-            )
-            : default;
+        if (!JobId.TryParse(id, out var parsed))
+        {
+            return default;
+        }
+
+        ValueTask<Job?> Find() => FindAsync(id, ct);
+        ValueTask<Job?> Wait(CancellationToken token) =>
+            runs.WaitAsync(parsed, Find, static job => job.HasEnded, MaxPollDelay, token);
+        return LimitWait?.Invoke(Wait, Find, ct) ?? Wait(ct);
     }
 
     public async ValueTask<JobPage> ListAsync(

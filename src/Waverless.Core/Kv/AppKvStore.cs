@@ -255,6 +255,11 @@ internal sealed class AppKvStore(
     {
         var activity = System.Diagnostics.Activity.Current;
         var trace = activity is null ? default : TraceRef.From(activity.Context);
+        if (batch.Messages is [{ Options.Carried: { } carried }])
+        {
+            trace = trace with { Carried = carried };
+        }
+
         var origin = new CommitOrigin(null, default, trace)
         {
             Messages = batch.Messages,

@@ -114,9 +114,7 @@ public static class KvStoreBulkExtensions
     internal static List<T?> Decode<T>(IReadOnlyList<KvEntry?> entries, JsonTypeInfo<T> type) =>
         [
             .. entries.Select(entry =>
-                entry is { } present
-                    ? JsonSerializer.Deserialize(present.Value.Span, type)
-                    : default
+                entry is { } present ? JsonCodec.Read(present.Value.Span, type) : default
             ),
         ];
 

@@ -32,7 +32,7 @@ public static class KvStoreJsonExtensions
     {
         CallerContext.Leave();
         return await store.GetAsync(key, ct) is { } entry
-            ? JsonSerializer.Deserialize(entry.Value.Span, type)
+            ? JsonCodec.Read(entry.Value.Span, type)
             : default;
     }
 
@@ -58,7 +58,7 @@ public static class KvStoreJsonExtensions
         T value,
         JsonTypeInfo<T> type,
         CancellationToken ct = default
-    ) => store.SetAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, type), ct);
+    ) => store.SetAsync(key, JsonCodec.Write(value, type), ct);
 
     /// <inheritdoc
     /// cref="SetJsonAsync{T}(IKvStore, KvKey, T, JsonTypeInfo{T}, CancellationToken)"/>
@@ -88,7 +88,7 @@ public static class KvStoreJsonExtensions
         JsonTypeInfo<T> type,
         TimeSpan lifetime,
         CancellationToken ct = default
-    ) => store.SetAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, type), lifetime, ct);
+    ) => store.SetAsync(key, JsonCodec.Write(value, type), lifetime, ct);
 
     /// <inheritdoc
     /// cref="SetJsonAsync{T}(IKvStore, KvKey, T, JsonTypeInfo{T}, TimeSpan, CancellationToken)"/>
@@ -111,7 +111,7 @@ public static class KvStoreJsonExtensions
     public static KvBatch SetJson<T>(this KvBatch batch, KvKey key, T value, JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return batch.Set(key, JsonSerializer.SerializeToUtf8Bytes(value, type));
+        return batch.Set(key, JsonCodec.Write(value, type));
     }
 
     /// <inheritdoc cref="SetJson{T}(KvBatch, KvKey, T, JsonTypeInfo{T})"/>
@@ -140,7 +140,7 @@ public static class KvStoreJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return batch.Set(key, JsonSerializer.SerializeToUtf8Bytes(value, type), lifetime);
+        return batch.Set(key, JsonCodec.Write(value, type), lifetime);
     }
 
     /// <inheritdoc cref="SetJson{T}(KvBatch, KvKey, T, JsonTypeInfo{T}, TimeSpan)"/>

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Functions;
@@ -72,9 +71,7 @@ public static class FunctionContextAnswerExtensions
         ArgumentNullException.ThrowIfNull(context);
         var subtype = typeof(T).IsValueType ? null : WebPayload.SubtypeOf(context, value, type);
         var result = InvocationResult.Completed(
-            subtype is null
-                ? JsonSerializer.SerializeToUtf8Bytes(value, type)
-                : JsonSerializer.SerializeToUtf8Bytes(value, subtype),
+            WebPayload.Write(context, value, subtype ?? type),
             context.ContentType ?? context.JsonMediaType
         );
         return context.Protect(result, value, subtype ?? type);

@@ -37,9 +37,7 @@ public static class FunctionContextJsonExtensions
         KvKey key,
         JsonTypeInfo<T> type
     ) =>
-        await context.GetAsync(key) is { } entry
-            ? JsonSerializer.Deserialize(entry.Value.Span, type)
-            : default;
+        await context.GetAsync(key) is { } entry ? JsonCodec.Read(entry.Value.Span, type) : default;
 
     /// <inheritdoc cref="GetJsonAsync{T}(FunctionContext, KvKey, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(ReflectionWarning)]
@@ -64,7 +62,7 @@ public static class FunctionContextJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.SetAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, type).AsSpan());
+        return context.SetAsync(key, JsonCodec.Write(value, type).AsSpan());
     }
 
     /// <inheritdoc cref="SetJsonAsync{T}(FunctionContext, KvKey, T, JsonTypeInfo{T})"/>
@@ -91,7 +89,7 @@ public static class FunctionContextJsonExtensions
         T value,
         JsonTypeInfo<T> type,
         TimeSpan lifetime
-    ) => context.SetAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, type), lifetime);
+    ) => context.SetAsync(key, JsonCodec.Write(value, type), lifetime);
 
     /// <inheritdoc cref="SetJsonAsync{T}(FunctionContext, KvKey, T, JsonTypeInfo{T}, TimeSpan)"/>
     [RequiresUnreferencedCode(ReflectionWarning)]
@@ -128,7 +126,7 @@ public static class FunctionContextJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var body = JsonSerializer.SerializeToUtf8Bytes(input, inputType);
+        var body = JsonCodec.WritePayload(input, inputType);
         var result = await context.CallAsync(function, Payload.From(body, WebJson.MediaType));
         return CallResponse.Read(context.Address, function, result, outputType);
     }

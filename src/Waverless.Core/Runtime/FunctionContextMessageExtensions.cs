@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
@@ -89,7 +88,7 @@ public static class FunctionContextMessageExtensions
     ) =>
         context.EnqueueAsync(
             function,
-            JsonSerializer.SerializeToUtf8Bytes(value, type).AsSpan(),
+            JsonCodec.WritePayload(value, type).AsSpan(),
             MessageOptions.ForJson(options)
         );
 
@@ -101,7 +100,7 @@ public static class FunctionContextMessageExtensions
         this FunctionContext context,
         string function,
         T value
-    ) => context.EnqueueJsonAsync(function, value, WebJson.InputOf<T>());
+    ) => context.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>());
 
     /// <inheritdoc
     /// cref="EnqueueJsonAsync{T}(FunctionContext, string, T, JsonTypeInfo{T}, MessageOptions?)"/>
@@ -112,7 +111,7 @@ public static class FunctionContextMessageExtensions
         string function,
         T value,
         MessageOptions options
-    ) => context.EnqueueJsonAsync(function, value, WebJson.InputOf<T>(), options);
+    ) => context.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>(), options);
 
     private static async ValueTask CommitAsync(FunctionContext context, KvBatch batch)
     {

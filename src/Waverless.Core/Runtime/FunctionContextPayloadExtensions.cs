@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
@@ -60,6 +61,19 @@ public static class FunctionContextPayloadExtensions
     {
         await context.ReadBytesAsync();
         return WebPayload.ArgumentOf(context, name);
+    }
+
+    /// <summary>Returns the argument for a nullable <c>string</c> parameter. For generated code.</summary>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="name">Name of the parameter.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static async ValueTask<string?> ReadNullableTextAsync(
+        this FunctionContext context,
+        string name
+    )
+    {
+        await context.ReadBytesAsync();
+        return WebPayload.IsNull(context) ? null : WebPayload.ArgumentOf(context, name);
     }
 
     /// <summary>Deserializes the payload from JSON.</summary>

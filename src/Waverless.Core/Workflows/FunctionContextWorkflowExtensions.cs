@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
@@ -39,7 +38,7 @@ public static class FunctionContextWorkflowExtensions
             context.Host as IWorkflowHost
             ?? throw new NotSupportedException("This host does not support workflows.");
         var id = options?.Id ?? host.Records.NewKey();
-        var json = JsonSerializer.SerializeToUtf8Bytes(input, type);
+        var json = JsonCodec.WritePayload(input, type);
         var start =
             options?.RestartIfEnded == true
                 ? WorkflowMessage.Restart
@@ -59,7 +58,7 @@ public static class FunctionContextWorkflowExtensions
         string function,
         T input,
         WorkflowOptions? options = null
-    ) => context.StartWorkflowAsync(function, input, WebJson.InputOf<T>(), options);
+    ) => context.StartWorkflowAsync(function, input, WebJson.TypeOf<T>(), options);
 
     /// <summary>
     /// Sends an event to a workflow. Has no effect if there is no such workflow, or if it has ended.
@@ -101,7 +100,7 @@ public static class FunctionContextWorkflowExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var json = JsonSerializer.SerializeToUtf8Bytes(data, type);
+        var json = JsonCodec.WritePayload(data, type);
         return CommitAsync(context, WorkflowMessage.Event(function, id, name, json));
     }
 
@@ -115,7 +114,7 @@ public static class FunctionContextWorkflowExtensions
         string id,
         string name,
         T data
-    ) => context.RaiseWorkflowEventAsync(function, id, name, data, WebJson.InputOf<T>());
+    ) => context.RaiseWorkflowEventAsync(function, id, name, data, WebJson.TypeOf<T>());
 
     /// <summary>
     /// Cancels a workflow when the function commits. Has no effect if the workflow is not running.

@@ -34,7 +34,7 @@ public sealed partial class WorkflowContext
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public Task<InvocationResult> Call(string function, object? input) =>
-        Call(function, WebJson.Write(input), isJson: true);
+        Call(function, Serializer.Write(input), isJson: true);
 
     /// <summary>Calls a function with JSON as input and output.</summary>
     /// <typeparam name="TOut">Type of the response.</typeparam>
@@ -48,8 +48,9 @@ public sealed partial class WorkflowContext
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public async Task<TOut?> Call<TOut>(string function, object? input)
     {
-        var result = await ContinueInline(Call(function, WebJson.Write(input), isJson: true));
-        return WebJson.Read(result.Body.Span, result.ContentType, WebJson.TypeOf<TOut>());
+        var json = Serializer;
+        var result = await ContinueInline(Call(function, json.Write(input), isJson: true));
+        return json.ReadResponse(result, WebJson.TypeOf<TOut>());
     }
 
     /// <summary>Waits for an event with JSON data.</summary>
@@ -67,7 +68,7 @@ public sealed partial class WorkflowContext
     /// cref="ContinueAsNew{T}(T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.InputOf<T>());
+    public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.TypeOf<T>());
 
     /// <inheritdoc cref="TryWaitForEvent{T}(string, JsonTypeInfo{T}, TimeSpan?, CancellationToken)"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
@@ -82,5 +83,5 @@ public sealed partial class WorkflowContext
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public string StartDetached<T>(string function, T input) =>
-        StartDetached(function, input, WebJson.InputOf<T>());
+        StartDetached(function, input, WebJson.TypeOf<T>());
 }

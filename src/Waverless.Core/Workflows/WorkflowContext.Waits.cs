@@ -70,7 +70,7 @@ public sealed partial class WorkflowContext
     )
     {
         ArgumentNullException.ThrowIfNull(type);
-        var received = default(T);
+        var (received, json) = (default(T), Serializer);
         var raised = await ContinueInline(Cancellable(() => BeginWait(name, timeout, Receive), ct));
         return (raised is not null, received);
 
@@ -78,7 +78,7 @@ public sealed partial class WorkflowContext
         {
             try
             {
-                received = WorkflowFunction.Read(data, type);
+                received = json.ReadInput(data.Span, type);
                 return null;
             }
             catch (Exception malformed) when (malformed is not OutOfMemoryException)

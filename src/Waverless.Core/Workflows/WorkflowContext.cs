@@ -2,13 +2,11 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -85,6 +83,8 @@ public sealed partial class WorkflowContext
 
     internal bool IsReplaying => _turn is { IsReplaying: true };
 
+    internal WorkflowSerializer Serializer => Turn.Run.Serializer;
+
     /// <summary>The current run of the workflow's code, which handles one message.</summary>
     [AllowNull]
     internal WorkflowTurn Turn
@@ -135,10 +135,11 @@ public sealed partial class WorkflowContext
     )
     {
         ArgumentNullException.ThrowIfNull(run);
+        var json = Serializer;
         var ended = await ContinueInline(
-            BeginStep(name, async ct => SerializeResult(name, await run(ct), type), options)
+            BeginStep(name, async ct => SerializeResult(json, name, await run(ct), type), options)
         );
-        return JsonSerializer.Deserialize(ended!.Data.Span, type)!;
+        return json.Read(ended!.Data.Span, type);
     }
 
     /// <inheritdoc
@@ -196,10 +197,11 @@ public sealed partial class WorkflowContext
         JsonTypeInfo<TOut> outputType
     )
     {
+        var json = Serializer;
         var result = await ContinueInline(
-            Call(function, JsonSerializer.SerializeToUtf8Bytes(input, inputType), isJson: true)
+            Call(function, json.Write(input, inputType), isJson: true)
         );
-        return WebJson.Read(result.Body.Span, result.ContentType, outputType);
+        return json.ReadResponse(result, outputType);
     }
 
     /// <summary>
@@ -216,7 +218,7 @@ public sealed partial class WorkflowContext
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
         var id = NewGuid().ToString("N");
-        Turn.Start(function, id, JsonSerializer.SerializeToUtf8Bytes(input, type));
+        Turn.Start(function, id, Serializer.Write(input, type));
         return id;
     }
 
@@ -292,7 +294,7 @@ public sealed partial class WorkflowContext
     /// <param name="input">Input for the new start.</param>
     /// <param name="type">JSON metadata of the input.</param>
     public void ContinueAsNew<T>(T input, JsonTypeInfo<T> type) =>
-        Turn.Run.NextInput = JsonSerializer.SerializeToUtf8Bytes(input, type);
+        Turn.Run.NextInput = Serializer.Write(input, type);
 
     /// <summary>
     /// Awaits a task so that the continuation runs synchronously on the thread that completes the task. User
@@ -323,11 +325,16 @@ public sealed partial class WorkflowContext
     /// Serializes the result of a step. A failure throws <see cref="StepFailedException"/>, so that
     /// the step, which has already run, is not retried.
     /// </summary>
-    private static byte[] SerializeResult<T>(string step, T result, JsonTypeInfo<T> type)
+    private static byte[] SerializeResult<T>(
+        WorkflowSerializer json,
+        string step,
+        T result,
+        JsonTypeInfo<T> type
+    )
     {
         try
         {
-            return JsonSerializer.SerializeToUtf8Bytes(result, type);
+            return json.Write(result, type);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Kv;
@@ -33,7 +32,7 @@ public static class WorkflowsExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         return workflows.StartAsync(
             function,
-            JsonSerializer.SerializeToUtf8Bytes(input, type).AsMemory(),
+            JsonCodec.WritePayload(input, type).AsMemory(),
             options,
             ct
         );
@@ -49,7 +48,7 @@ public static class WorkflowsExtensions
         T input,
         WorkflowOptions? options = null,
         CancellationToken ct = default
-    ) => workflows.StartAsync(function, input, WebJson.InputOf<T>(), options, ct);
+    ) => workflows.StartAsync(function, input, WebJson.TypeOf<T>(), options, ct);
 
     /// <summary>Sends an event with JSON data to a workflow.</summary>
     /// <typeparam name="T">Type of the data.</typeparam>
@@ -78,7 +77,7 @@ public static class WorkflowsExtensions
             function,
             id,
             name,
-            JsonSerializer.SerializeToUtf8Bytes(data, type).AsMemory(),
+            JsonCodec.WritePayload(data, type).AsMemory(),
             ct
         );
     }
@@ -94,7 +93,7 @@ public static class WorkflowsExtensions
         string name,
         T data,
         CancellationToken ct = default
-    ) => workflows.RaiseEventAsync(function, id, name, data, WebJson.InputOf<T>(), ct);
+    ) => workflows.RaiseEventAsync(function, id, name, data, WebJson.TypeOf<T>(), ct);
 
     /// <summary>Starts a workflow. Returns false if a workflow with the same id exists.</summary>
     /// <typeparam name="T">Type of the input.</typeparam>
@@ -116,7 +115,7 @@ public static class WorkflowsExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         return workflows.TryStartAsync(
             function,
-            JsonSerializer.SerializeToUtf8Bytes(input, WebJson.InputOf<T>()).AsMemory(),
+            JsonCodec.WritePayload(input, WebJson.TypeOf<T>()).AsMemory(),
             options,
             ct
         );

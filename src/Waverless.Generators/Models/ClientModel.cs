@@ -12,6 +12,9 @@ internal sealed record ClientModel(
     EquatableArray<ClientMethod> Methods
 )
 {
+    /// <summary>Methods for messages, jobs and workflows.</summary>
+    public EquatableArray<DeferredMethod> Deferred { get; init; } = new([]);
+
     /// <summary>Full name of the class, as C# code.</summary>
     public string Type => Namespace.Length == 0 ? $"global::{Name}" : $"global::{Namespace}.{Name}";
 }

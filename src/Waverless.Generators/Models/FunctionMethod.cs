@@ -16,6 +16,9 @@ internal sealed record FunctionMethod(
     EquatableArray<string> Settings
 )
 {
+    /// <summary>Input and result of a workflow. Null if the function is not a workflow.</summary>
+    public WorkflowModel? Workflow { get; init; }
+
     /// <summary>Whether the generated handler must be asynchronous.</summary>
     public bool IsAsync =>
         Response.IsAwaited || Response.HasAwait || Arguments.Any(argument => argument.IsAwaited);

@@ -43,6 +43,18 @@ internal sealed class MethodReader(
 
         var before = findings.Count;
         var placeholders = PlaceholderNames.Of(method, findings);
+        if (method.Find(Names.Workflow) is not null)
+        {
+            var workflow = ReadWorkflow(function, placeholders, needs);
+            return findings.Count == before ? workflow : null;
+        }
+
+        if (WorkflowReader.HasContext(method))
+        {
+            Report(Rules.BadWorkflow, method.Name, "it has a WorkflowContext, but no [Workflow]");
+            return null;
+        }
+
         placeholders.ReportUnbound(method, findings);
         var reader = new ParametersReader(method, json, placeholders, findings);
         var parameters = reader.Read();
@@ -67,6 +79,34 @@ internal sealed class MethodReader(
             answer!,
             new EquatableArray<string>([.. settings])
         );
+    }
+
+    private FunctionMethod ReadWorkflow(
+        string function,
+        PlaceholderNames placeholders,
+        IReadOnlyList<string> needs
+    )
+    {
+        var reader = new WorkflowReader(method, json, placeholders, findings);
+        var workflow = reader.Read();
+        var settings = SettingsReader
+            .Read(method, findings)
+            .Concat(SensitiveMembers.Read(method, json))
+            .Concat(method.IsStatic ? [] : needs)
+            .Concat(reader.RequiredServices)
+            .Concat(method.Find(Names.Http) is null ? [] : [DeclaredBy(method)])
+            .Distinct();
+        return new FunctionMethod(
+            $"{app}/{function}",
+            method.Name,
+            method.IsStatic,
+            new EquatableArray<Argument>([.. reader.Arguments]),
+            new ResponseModel(IsAwaited: true, Result: null),
+            new EquatableArray<string>([.. settings])
+        )
+        {
+            Workflow = workflow,
+        };
     }
 
     /// <summary>

@@ -14,6 +14,7 @@ internal static class Names
     public const string Queue = "Waverless.Functions.QueueTriggerAttribute";
     public const string OnDeadLetter = "Waverless.Functions.OnDeadLetterAttribute";
     public const string Timer = "Waverless.Functions.TimerAttribute";
+    public const string Workflow = "Waverless.Functions.WorkflowAttribute";
     public const string Reads = "Waverless.Functions.ReadsAttribute";
     public const string Writes = "Waverless.Functions.WritesAttribute";
     public const string Deletes = "Waverless.Functions.DeletesAttribute";
@@ -36,6 +37,8 @@ internal static class Names
     public const string Client = "Waverless.Functions.FunctionClientAttribute";
 
     public const string Context = "global::Waverless.Runtime.FunctionContext";
+    public const string WorkflowContext = "global::Waverless.Workflows.WorkflowContext";
+    public const string WorkflowCalls = "global::Waverless.Workflows.WorkflowCalls";
     public const string Key = "global::Waverless.Kv.KvKey";
     public const string Events =
         "global::System.Collections.Generic.IReadOnlyList<global::Waverless.Runtime.FunctionEvent>";
@@ -66,6 +69,7 @@ internal static class Names
         Queue,
         OnDeadLetter,
         Timer,
+        Workflow,
     ];
 
     /// <summary>Attributes that are valid only on functions.</summary>

@@ -1,3 +1,4 @@
+using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading;
@@ -31,7 +32,11 @@ internal static class PlainPayload
             case Names.Sequence:
                 return new Argument(type, Bytes, IsAwaited: true);
             case "string":
-                return OrElse(parameter, $"await {Payloads}.ReadTextAsync(context, \"{name}\")");
+                var read =
+                    parameter.Type.NullableAnnotation == NullableAnnotation.Annotated
+                        ? "ReadNullableTextAsync"
+                        : "ReadTextAsync";
+                return OrElse(parameter, $"await {Payloads}.{read}(context, \"{name}\")");
             case "byte[]":
                 return OrElse(parameter, $"{Copy}({Bytes})");
             case Names.Memory:

@@ -39,6 +39,14 @@ internal static class ClientWriter
             Write(code.Line(), method);
         }
 
+        foreach (var method in client.Deferred)
+        {
+            code.Line()
+                .Line($"/// <summary>{method.Summary}</summary>")
+                .Line($"public {method.Result} {method.Name}({method.Parameters}) =>")
+                .Line($"    {method.Body};");
+        }
+
         code.Close();
         if (client.Namespace.Length > 0)
         {

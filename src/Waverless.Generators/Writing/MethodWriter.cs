@@ -17,6 +17,12 @@ internal static class MethodWriter
 
     public static void Write(CodeText code, FunctionSet set, FunctionMethod function, int number)
     {
+        if (function.Workflow is { } workflow)
+        {
+            WriteWorkflow(code, set, function, workflow, NameOf(function, number));
+            return;
+        }
+
         var kind = function.IsAsync ? "private static async" : "private static";
         var name = NameOf(function, number);
         code.Open($"{kind} {Task} {name}(global::Waverless.Runtime.FunctionContext context)");
@@ -36,7 +42,8 @@ internal static class MethodWriter
             code.Line(ParameterRules.Throw);
         }
 
-        var call = $"{Target(code, set, function)}.@{function.Method}({string.Join(", ", names)})";
+        var call =
+            $"{Target(code, set, function, "context")}.@{function.Method}({string.Join(", ", names)})";
         call = function.Response.IsAwaited ? $"await {call}" : call;
         var result = function.Response.Result ?? $"{Result}.Completed()";
         code.Line(function.Response.Result is null ? $"{call};" : $"var answer = {call};")
@@ -44,7 +51,28 @@ internal static class MethodWriter
             .Close();
     }
 
-    private static string Target(CodeText code, FunctionSet set, FunctionMethod function)
+    private static void WriteWorkflow(
+        CodeText code,
+        FunctionSet set,
+        FunctionMethod function,
+        WorkflowModel workflow,
+        string name
+    )
+    {
+        var task = workflow.Result is null ? Names.Task : $"{Names.Task}<{workflow.Result}>";
+        var input = $"{workflow.Input} {workflow.Variable}";
+        code.Open($"private static {task} {name}({Names.WorkflowContext} flow, {input})");
+        var arguments = string.Join(", ", function.Arguments.Select(argument => argument.Value));
+        var call = $"{Target(code, set, function, "flow")}.@{function.Method}({arguments})";
+        code.Line($"return {call}{(workflow.IsValueTask ? ".AsTask()" : "")};").Close();
+    }
+
+    private static string Target(
+        CodeText code,
+        FunctionSet set,
+        FunctionMethod function,
+        string context
+    )
     {
         if (function.IsStatic)
         {
@@ -53,7 +81,7 @@ internal static class MethodWriter
 
         code.Line(
             "var instance = global::Microsoft.Extensions.DependencyInjection"
-                + $".ServiceProviderServiceExtensions.GetRequiredService<{set.Type}>(context.Services);"
+                + $".ServiceProviderServiceExtensions.GetRequiredService<{set.Type}>({context}.Services);"
         );
         return "instance";
     }

@@ -89,15 +89,16 @@ internal static class SetWriter
         foreach (var function in set.Functions)
         {
             var settings = string.Concat(function.Settings);
+            settings += set.JsonContext is null
+                ? ""
+                : $".UsesJson(static () => {set.JsonContext}.Default.Options)";
             var configure = settings.Length == 0 ? "null" : $"static f => f{settings}";
-            code.Line(
-                    "global::Microsoft.Extensions.DependencyInjection.WaverlessBuilderExtensions"
-                        + ".AddFunction("
-                )
+            var (add, handler) = RegistrationOf(function, MethodWriter.NameOf(function, number++));
+            code.Line($"global::Microsoft.Extensions.DependencyInjection.{add}(")
                 .Indent(1)
                 .Line("waverless,")
                 .Line($"\"{function.Address}\",")
-                .Line($"new {Handler}({MethodWriter.NameOf(function, number++)}),")
+                .Line($"{handler},")
                 .Line(configure)
                 .Indent(-1)
                 .Line(");");
@@ -105,6 +106,24 @@ internal static class SetWriter
 
         code.Line("return waverless;").Close();
     }
+
+    /// <summary>Returns the method that adds a function, and the arguments that pass its code.</summary>
+    private static (string Method, string Arguments) RegistrationOf(
+        FunctionMethod function,
+        string name
+    ) =>
+        function.Workflow switch
+        {
+            null => ("WaverlessBuilderExtensions.AddFunction", $"new {Handler}({name})"),
+            { Result: null } flow => (
+                $"WaverlessWorkflowExtensions.AddWorkflow<{flow.Input}>",
+                $"{name}, {flow.InputJson}"
+            ),
+            var flow => (
+                $"WaverlessWorkflowExtensions.AddWorkflow<{flow.Input}, {flow.Result}>",
+                $"{name}, {flow.InputJson}, {flow.ResultJson}"
+            ),
+        };
 
     // The service is scoped, so that each invocation has its own instance. TryAdd keeps the host's
     // own registration of the class, if there is one.

@@ -23,6 +23,8 @@ internal sealed class NodeRecorder : IInvocationObserver
     /// <summary>Clock of the node.</summary>
     public required Func<DateTimeOffset> Now { get; init; }
 
+    public required FunctionJson Json { get; init; }
+
     /// <summary>Failures that the test has planned.</summary>
     public TestFaults Faults { get; } = new();
 
@@ -87,6 +89,7 @@ internal sealed class NodeRecorder : IInvocationObserver
             Function = function,
             Payload = RequestInput.PayloadOf(record).ToArray(),
             Sent = sent,
+            Json = Json,
             Due = DateTimeOffset.FromUnixTimeMilliseconds(pending.SinceMs),
         };
         lock (_lock)
@@ -106,11 +109,7 @@ internal sealed class NodeRecorder : IInvocationObserver
         }
     }
 
-    private static TestInvocation Describe(
-        Invocation call,
-        InvocationResult result,
-        DateTimeOffset now
-    ) =>
+    private TestInvocation Describe(Invocation call, InvocationResult result, DateTimeOffset now) =>
         new()
         {
             Function = call.Address,
@@ -118,10 +117,11 @@ internal sealed class NodeRecorder : IInvocationObserver
             Payload = RequestInput.PayloadOf(call).Bytes.ToArray(),
             Result = result with { Body = result.Body.ToArray() },
             Time = now,
+            Json = Json,
             Attempt = call.Attempt,
         };
 
-    private static TestInvocation Describe(
+    private TestInvocation Describe(
         Invocation call,
         InvocationResult result,
         DateTimeOffset now,

@@ -254,17 +254,17 @@ internal sealed partial record Tour(int Id, (int Number, string Side) Gate)
 
 internal class Stop(string name)
 {
-    private readonly List<string> _cargo = [];
+    private readonly List<string> _loaded = [];
 
     public string Name => name;
 
     public int Visits { get; private set; }
 
-    public IReadOnlyList<string> Cargo => _cargo;
+    public IReadOnlyList<string> Cargo => _loaded;
 
     public void Visit() => Visits++;
 
-    public void Load(string cargo) => _cargo.Add(cargo);
+    public void Load(string cargo) => _loaded.Add(cargo);
 }
 
 internal sealed class Depot() : Stop("depot");

@@ -25,6 +25,21 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     /// <summary>Scope whose carried values the functions receive. Null if the caller has none.</summary>
     internal IServiceProvider? Scope { get; init; }
 
+    /// <summary>Services of the host. Null if the caller can only call functions.</summary>
+    internal IServiceProvider? Services
+    {
+        get => field ?? Scope;
+        init;
+    }
+
+    /// <summary>
+    /// Creates a caller for host code without a scope, such as a singleton. Its clients can also send
+    /// messages and jobs, and start workflows.
+    /// </summary>
+    /// <param name="services">Services of the host.</param>
+    public static FunctionCaller Create(IServiceProvider services) =>
+        new(services.GetRequiredService<IFunctionInvoker>()) { Services = services };
+
     /// <summary>
     /// Returns a caller that calls functions on behalf of a user. The authorization rules of the
     /// functions are not checked.
@@ -35,7 +50,12 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     {
         ArgumentNullException.ThrowIfNull(user);
         return Context is null
-            ? new FunctionCaller(invoker) { User = user, Scope = Scope }
+            ? new FunctionCaller(invoker)
+            {
+                User = user,
+                Scope = Scope,
+                Services = Services,
+            }
             : throw new InvalidOperationException(
                 $"'{Context.Address}' cannot call functions for a user; only host code can do so. Pass the "
                     + "user's name as a parameter."
@@ -106,6 +126,44 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             ct
         );
 
+    /// <summary>Returns the carried values in the caller's scope. Null if there are none.</summary>
+    internal string? ReadCarried() => Scope?.GetService<CarriedServices>()?.Read(Scope);
+
+    /// <summary>Returns a service of the host.</summary>
+    /// <param name="key">Key of the service. Null if it has none.</param>
+    internal T Resolve<T>(string? key = null)
+        where T : notnull =>
+        Services is not { } services
+            ? throw new InvalidOperationException(
+                "This client can only call functions. For messages, jobs and workflows, inject the client, "
+                    + "or create it with FunctionCaller.Create(services)."
+            )
+        : key is null ? services.GetRequiredService<T>()
+        : services.GetRequiredKeyedService<T>(key);
+
+    /// <summary>Throws if the caller has a user, which messages, jobs and workflows cannot carry.</summary>
+    internal void EnsureAnonymous(string function)
+    {
+        if (User is not null)
+        {
+            throw new InvalidOperationException(
+                $"A message, job or workflow for '{function}' cannot have a user. Omit For(user), and pass "
+                    + "the user's name in the payload."
+            );
+        }
+    }
+
+    /// <summary>Throws in a function, whose messages are sent only after it has returned.</summary>
+    internal void EnsureHostCode(string action)
+    {
+        if (Context is not null)
+        {
+            throw new InvalidOperationException(
+                $"'{Context.Address}' cannot {action}; only host code can do so. Return the id instead."
+            );
+        }
+    }
+
     private FunctionCall<T> Call<T>(
         string function,
         FunctionInput input,
@@ -135,11 +193,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         return Context is { } context
             ? await context.CallAsync(function, payload, null, ct)
             : await invoker.InvokeAsync(
-                new InvocationRequest(function, payload)
-                {
-                    User = User,
-                    Carried = Scope?.GetService<CarriedServices>()?.Read(Scope),
-                },
+                new InvocationRequest(function, payload) { User = User, Carried = ReadCarried() },
                 ct
             );
     }

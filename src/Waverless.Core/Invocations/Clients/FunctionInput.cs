@@ -3,7 +3,6 @@ using System.Collections;
 using System.ComponentModel;
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Primitives;
 using Waverless.Binary;
@@ -75,12 +74,7 @@ public sealed class FunctionInput
     /// <param name="value">The value.</param>
     /// <param name="type">Metadata for serializing the value.</param>
     public FunctionInput Json<T>(T value, JsonTypeInfo<T> type) =>
-        With(
-            Invocations.Payload.From(
-                JsonSerializer.SerializeToUtf8Bytes(value, type),
-                WebJson.MediaType
-            )
-        );
+        With(Invocations.Payload.From(JsonCodec.WritePayload(value, type), WebJson.MediaType));
 
     /// <summary>Serializes a value as JSON and uses it as the payload.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>

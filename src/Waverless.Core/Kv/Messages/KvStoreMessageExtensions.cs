@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 
@@ -78,7 +77,7 @@ public static class KvStoreMessageExtensions
     ) =>
         store.EnqueueAsync(
             function,
-            JsonSerializer.SerializeToUtf8Bytes(value, type),
+            JsonCodec.WritePayload(value, type),
             MessageOptions.ForJson(options),
             ct
         );
@@ -93,7 +92,7 @@ public static class KvStoreMessageExtensions
         T value,
         MessageOptions? options = null,
         CancellationToken ct = default
-    ) => store.EnqueueJsonAsync(function, value, WebJson.InputOf<T>(), options, ct);
+    ) => store.EnqueueJsonAsync(function, value, WebJson.TypeOf<T>(), options, ct);
 
     /// <summary>Adds a message with a JSON value to a batch.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
@@ -117,7 +116,7 @@ public static class KvStoreMessageExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(batch);
-        var payload = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var payload = JsonCodec.WritePayload(value, type);
         return batch.Enqueue(function, payload, MessageOptions.ForJson(options));
     }
 
@@ -130,5 +129,5 @@ public static class KvStoreMessageExtensions
         string function,
         T value,
         MessageOptions? options = null
-    ) => batch.EnqueueJson(function, value, WebJson.InputOf<T>(), options);
+    ) => batch.EnqueueJson(function, value, WebJson.TypeOf<T>(), options);
 }

@@ -90,7 +90,9 @@ internal sealed record Message(
 
         // The JsonRequest flag is needed only if the payload is a JSON string. Other messages omit
         // the flag, because an event record without flags is shorter.
-        var isText = options.IsJson && payload.Span.StartsWith("\""u8);
+        var isText =
+            options.IsJson
+            && (payload.Span.StartsWith("\""u8) || payload.Span.SequenceEqual("null"u8));
         return new Message(TargetOf(function), payload, options)
         {
             Flags = isText ? EventFlags.JsonRequest : EventFlags.None,

@@ -48,6 +48,9 @@ public sealed record MessageOptions
     /// </summary>
     internal bool IsJson { get; init; }
 
+    /// <summary>Carried values from the scope of a typed client. Null if there are none.</summary>
+    internal string? Carried { get; init; }
+
     /// <summary>Returns options for a JSON payload.</summary>
     internal static MessageOptions ForJson(MessageOptions? options) =>
         (options ?? Default) with

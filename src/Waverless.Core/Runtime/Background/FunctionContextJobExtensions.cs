@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
@@ -81,7 +80,7 @@ public static class FunctionContextJobExtensions
     ) =>
         context.EnqueueJobAsync(
             function,
-            JsonSerializer.SerializeToUtf8Bytes(value, type),
+            JsonCodec.WritePayload(value, type),
             JobOptions.ForJson(options)
         );
 
@@ -94,5 +93,5 @@ public static class FunctionContextJobExtensions
         string function,
         T value,
         JobOptions? options = null
-    ) => context.EnqueueJsonJobAsync(function, value, WebJson.InputOf<T>(), options);
+    ) => context.EnqueueJsonJobAsync(function, value, WebJson.TypeOf<T>(), options);
 }

@@ -2,10 +2,10 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Runtime;
 
@@ -67,7 +67,7 @@ public static class FunctionContextStreamExtensions
         var sensitive = new HashSet<string>();
         await foreach (var item in items.WithCancellation(ct))
         {
-            byte[] part = [separator, .. JsonSerializer.SerializeToUtf8Bytes(item, type)];
+            byte[] part = [separator, .. WebPayload.Write(context, item, type)];
             await body.WriteAsync(part, ct);
             separator = (byte)',';
             sensitive.UnionWith(FunctionContext.SensitiveNamesOf(item, type));
@@ -102,7 +102,7 @@ public static class FunctionContextStreamExtensions
             into.Write(
                 type is null
                     ? Encoding.UTF8.GetBytes($"{item.Data}")
-                    : JsonSerializer.SerializeToUtf8Bytes(item.Data, type)
+                    : WebPayload.Write(context, item.Data, type)
             );
         }
     }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps.Reading;
 
@@ -6,6 +8,18 @@ namespace Waverless.Runtime.Managed;
 public sealed partial class FunctionBuilder
 {
     private string? _contentType;
+
+    /// <summary>Returns the options of the function's JSON context. Null if it has none.</summary>
+    internal Func<JsonSerializerOptions>? Json { get; set; }
+
+    /// <summary>Declares the function's JSON context, for the test host. For generated code.</summary>
+    /// <param name="options">Returns the options of the context.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder UsesJson(Func<JsonSerializerOptions> options)
+    {
+        Json = options;
+        return this;
+    }
 
     /// <summary>
     /// Sets the media type of the text, bytes or JSON that the function returns. A response with a

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Entities.Maintenance;
 
@@ -35,6 +36,9 @@ internal sealed record FunctionDeclaration(
 
     /// <summary>The parameter that takes the entity of a key event. Null if there is none.</summary>
     public TriggerEntity? TriggerEntity { get; init; }
+
+    /// <summary>Returns the options of the function's JSON context. Null if it has none.</summary>
+    public Func<JsonSerializerOptions>? Json { get; init; }
 
     /// <summary>Combines the configuration with the handler that calls the function.</summary>
     /// <param name="handler">Handler that calls the function.</param>
@@ -86,6 +90,6 @@ internal sealed record FunctionDeclaration(
 
         var builder = new FunctionBuilder(parsed) { Code = code };
         configure?.Invoke(builder);
-        return builder.Declare();
+        return builder.Declare() with { Json = builder.Json };
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
@@ -28,6 +29,9 @@ internal sealed class FunctionRegistration
     public FunctionManifest Manifest => _declaration.Manifest;
 
     public IReadOnlyList<EntityKind> Entities => _declaration.Entities;
+
+    /// <summary>Options of the function's JSON context. Null if it has none.</summary>
+    public JsonSerializerOptions? Json => _declaration.Json?.Invoke();
 
     /// <summary>
     /// Creates a registration for a delegate with any supported signature. Uses reflection.

@@ -72,6 +72,11 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string Rejected = "/refused";
 
+    /// <summary>
+    /// Value of <see cref="Type"/> at the start of a run whose values keep fields and get-only properties.
+    /// </summary>
+    public const string WholeValues = "/whole";
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -108,6 +113,10 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Approximate size of the stored item in bytes.</summary>
     public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;
+
+    /// <summary>Creates the first item of a run.</summary>
+    public static HistoryItem Start(long timeMs, ReadOnlyMemory<byte> input) =>
+        new(HistoryKind.Started, 0, timeMs) { Data = input, Type = WholeValues };
 
     /// <summary>Returns a description of the item for use in error messages.</summary>
     public override string ToString() => Describe(Kind, Name);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
@@ -33,8 +32,9 @@ internal static class WorkflowFunction
             address,
             async (flow, payload) =>
             {
-                var result = await code(flow, Read(payload, input));
-                var json = JsonSerializer.SerializeToUtf8Bytes(result, output);
+                var serializer = flow.Serializer;
+                var result = await code(flow, serializer.ReadInput(payload.Span, input));
+                var json = serializer.Write(result, output);
                 return json.Length <= WorkflowLimits.ResultBytesMax
                     ? InvocationResult.Completed(json, WebJson.MediaType)
                     : throw new InvocationRefusedException(
@@ -63,7 +63,7 @@ internal static class WorkflowFunction
             address,
             async (flow, payload) =>
             {
-                await code(flow, Read(payload, input));
+                await code(flow, flow.Serializer.ReadInput(payload.Span, input));
                 return InvocationResult.Completed();
             },
             SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, null),
@@ -79,7 +79,7 @@ internal static class WorkflowFunction
     /// A workflow is cached in memory only if its history has at least this many items.
     /// </param>
     /// <param name="readRequest">
-    /// Checks an HTTP request and returns the workflow's input. Null to use the payload as it is.
+    /// Checks a trigger's payload and returns the workflow's input. Null to use the payload as it is.
     /// </param>
     public static FunctionRegistration Create(
         string address,
@@ -123,8 +123,8 @@ internal static class WorkflowFunction
         );
 
     /// <summary>
-    /// Reads and validates a request as for a function with the same input. Returns the input as UTF-8
-    /// without a byte order mark.
+    /// Returns the input from the payload of a trigger, as UTF-8 without a byte order mark. Reads and
+    /// validates a request as for a function with the same input.
     /// </summary>
     private static byte[] ReadRequest<T>(
         FunctionContext context,
@@ -134,7 +134,18 @@ internal static class WorkflowFunction
     {
         if (typeof(T) == typeof(string))
         {
-            return WebPayload.Utf8Of(context).ToArray();
+            // Without quotation marks, this text would be read as null.
+            var text = WebPayload.Utf8Of(context).ToArray();
+            return
+                text.AsSpan().Trim(" \t\r\n"u8).SequenceEqual("null"u8)
+                && !WebPayload.IsJson(context)
+                ? JsonCodec.Write((T)(object)WebPayload.TextOf(context), type)
+                : text;
+        }
+
+        if (!WebPayload.IsRequest(context))
+        {
+            return context.Payload.Bytes.ToArray();
         }
 
         if (context.Payload.Bytes.IsEmpty && isOptional)
@@ -142,9 +153,16 @@ internal static class WorkflowFunction
             return [];
         }
 
-        if (PayloadJson.Read(context, type) is null && !isOptional)
+        var value = PayloadJson.Read(context, type);
+        if (value is null && !isOptional)
         {
             throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
+        }
+
+        // The workflow also reads fields and private setters, which a request must not set.
+        if (JsonCodec.Of(type).HasAddedMembers)
+        {
+            return JsonCodec.Write(value!, type);
         }
 
         var json = WebPayload.Utf8Of(context).ToArray();
@@ -169,9 +187,7 @@ internal static class WorkflowFunction
         var message = WorkflowMessage.Start(
             context.Address.ToString(),
             id,
-            readRequest is not null && WebPayload.IsRequest(context)
-                ? readRequest(context)
-                : context.Payload.Bytes.ToArray()
+            readRequest?.Invoke(context) ?? context.Payload.Bytes.ToArray()
         );
         var batch = new KvBatch();
         WorkflowRecords.PutStarting(batch.Commit, context.Address, id, host.Records.Now);
@@ -203,14 +219,4 @@ internal static class WorkflowFunction
             }
         }
     }
-
-    /// <summary>
-    /// Deserializes the input of a workflow or the data of an event. If <typeparamref name="T"/> is
-    /// <c>string</c>, the payload can also be plain text, such as the key that started the workflow.
-    /// </summary>
-    public static T Read<T>(ReadOnlyMemory<byte> payload, JsonTypeInfo<T> type) =>
-        payload.IsEmpty ? default!
-        : typeof(T) == typeof(string) && payload.Span[0] != (byte)'"'
-            ? (T)(object)System.Text.Encoding.UTF8.GetString(payload.Span)
-        : JsonSerializer.Deserialize(payload.Span, type)!;
 }

@@ -73,6 +73,8 @@ internal sealed partial class WorkflowRun(
     /// <summary>Time of the last input in Unix milliseconds.</summary>
     public long NowMs { get; private set; }
 
+    public WorkflowSerializer Serializer { get; private set; }
+
     /// <summary>Whether the workflow's code has ended.</summary>
     public bool HasEnded { get; private set; }
 
@@ -287,6 +289,7 @@ internal sealed partial class WorkflowRun(
         switch (item.Kind)
         {
             case HistoryKind.Started:
+                Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues);
                 _ = RunAsync(item.Data);
                 break;
             case HistoryKind.Raised:

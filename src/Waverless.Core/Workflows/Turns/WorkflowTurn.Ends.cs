@@ -86,10 +86,7 @@ internal sealed partial class WorkflowTurn
     private void ContinueAsNew(ReadOnlyMemory<byte> next)
     {
         _records.RemoveAll();
-        _records.AppendWaiting(
-            _cause,
-            new HistoryItem(HistoryKind.Started, 0, NowMs) { Data = next }
-        );
+        _records.AppendWaiting(_cause, HistoryItem.Start(NowMs, next));
         foreach (var unread in _run.Unread)
         {
             _records.AppendWaiting(_cause, unread);

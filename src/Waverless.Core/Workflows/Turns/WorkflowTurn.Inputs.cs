@@ -107,7 +107,7 @@ internal sealed partial class WorkflowTurn
             return false;
         }
 
-        inputs.Insert(0, new HistoryItem(HistoryKind.Started, 0, NowMs) { Data = Payload });
+        inputs.Insert(0, HistoryItem.Start(NowMs, Payload));
         return true;
     }
 

@@ -25,11 +25,40 @@ internal static class ClientMethods
         var sendsForm = function.Arguments.Any(one =>
             one.Members.Append(one).Any(part => part.Source == Argument.Form)
         );
-        if (!isCalled || sendsForm)
+        if (!isCalled || sendsForm || function.Workflow is not null)
         {
             return null;
         }
 
+        var (result, call, metadata) = ResultOf(method, json);
+        return new ClientMethod(
+            function.Address,
+            method.Name.EndsWith(AsyncSuffix, StringComparison.Ordinal)
+                ? method.Name
+                : method.Name + AsyncSuffix,
+            result,
+            call,
+            metadata,
+            new EquatableArray<ClientParameter>([
+                .. method
+                    .Parameters.Zip(
+                        function.Arguments,
+                        (one, argument) => Read(Parameter.Of(one), argument, json)
+                    )
+                    .Where(parameter => parameter.Input.Length > 0),
+            ])
+        );
+    }
+
+    /// <summary>
+    /// Returns the type that a client gets from a function, the method of <c>FunctionCaller</c> that reads
+    /// the type, and its JSON metadata. The metadata is null if the response is not JSON.
+    /// </summary>
+    public static (string Type, string Call, string? Json) ResultOf(
+        IMethodSymbol method,
+        JsonTypes json
+    )
+    {
         var type = ReturnValueReader.ValueOf(method);
         var (result, call) = type is null
             ? (Names.Result, "Call")
@@ -41,23 +70,7 @@ internal static class ClientMethods
                 _ when json.Contains(type) => (Names.OfNullable(type), "CallJson"),
                 _ => (Names.Result, "Call"),
             };
-        return new ClientMethod(
-            function.Address,
-            method.Name.EndsWith(AsyncSuffix, StringComparison.Ordinal)
-                ? method.Name
-                : method.Name + AsyncSuffix,
-            result,
-            call,
-            call == "CallJson" ? MetadataOf(type!, json) : null,
-            new EquatableArray<ClientParameter>([
-                .. method
-                    .Parameters.Zip(
-                        function.Arguments,
-                        (one, argument) => Read(Parameter.Of(one), argument, json)
-                    )
-                    .Where(parameter => parameter.Input.Length > 0),
-            ])
-        );
+        return (result, call, call == "CallJson" ? MetadataOf(type!, json) : null);
     }
 
     private static ClientParameter Read(Parameter parameter, Argument argument, JsonTypes json)
@@ -88,7 +101,7 @@ internal static class ClientMethods
         ?? member.Name;
 
     /// <summary>Returns the call that sends a value. Empty if clients do not send the value.</summary>
-    private static string InputOf(Parameter parameter, string name, string? source, JsonTypes json)
+    public static string InputOf(Parameter parameter, string name, string? source, JsonTypes json)
     {
         var known = json.Contains(parameter.Type)
             ? parameter.Type
@@ -110,6 +123,6 @@ internal static class ClientMethods
         };
     }
 
-    private static string MetadataOf(ITypeSymbol type, JsonTypes json) =>
+    public static string MetadataOf(ITypeSymbol type, JsonTypes json) =>
         $"({Metadata}<{Names.Of(type)}>){json.Context}.Default.GetTypeInfo(typeof({Names.Of(type)}))!";
 }

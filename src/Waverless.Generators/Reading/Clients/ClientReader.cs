@@ -22,7 +22,7 @@ internal static class ClientReader
             : type.IsGenericType || type.IsStatic || type.IsAbstract || type.IsRecord
                 ? "expected an ordinary class"
             : null;
-        var methods = why is null ? MethodsOf(functions!, declared!) : [];
+        var (methods, deferred) = why is null ? MethodsOf(functions!, declared!) : ([], []);
         var twice = methods
             .GroupBy(method => method.Signature)
             .FirstOrDefault(same => same.Count() > 1);
@@ -30,6 +30,20 @@ internal static class ClientReader
             ? null
             : $"the functions {string.Join(" and ", twice.Select(one => $"'{one.Address}'"))} "
                 + $"would both be '{twice.Key}'; rename a method";
+
+        // A client that compiled before it had methods for messages must still compile. Such a method
+        // is therefore omitted if its name is taken.
+        var taken = new HashSet<string>(type.MemberNames.Concat(methods.Select(one => one.Name)));
+        var blocked = deferred
+            .Where(one =>
+                taken.Contains(one.Name)
+                || deferred.Count(other => other.Signature == one.Signature) > 1
+            )
+            .ToList();
+        why ??= blocked.Find(one => !one.Name.StartsWith("Enqueue", StringComparison.Ordinal))
+            is { } lost
+            ? $"the workflow '{lost.Address}' needs the method '{lost.Name}', which exists; rename a method"
+            : null;
         return why is null
             ? new ClientReadResult(
                 new ClientModel(
@@ -39,7 +53,10 @@ internal static class ClientReader
                     type.Name,
                     Names.Of(functions!),
                     new EquatableArray<ClientMethod>([.. methods])
-                ),
+                )
+                {
+                    Deferred = new EquatableArray<DeferredMethod>([.. deferred.Except(blocked)]),
+                },
                 null
             )
             : new ClientReadResult(
@@ -48,13 +65,16 @@ internal static class ClientReader
             );
     }
 
-    private static List<ClientMethod> MethodsOf(INamedTypeSymbol functions, AttributeData declared)
+    private static (List<ClientMethod> Calls, List<DeferredMethod> Deferred) MethodsOf(
+        INamedTypeSymbol functions,
+        AttributeData declared
+    )
     {
         // Errors in the functions are ignored here. They are reported for the class that declares the
         // functions.
         var app = declared.ConstructorArguments.FirstOrDefault().Value as string ?? "";
         var json = ClassReader.JsonOf(declared);
-        var methods = new List<ClientMethod>();
+        var (methods, deferred) = (new List<ClientMethod>(), new List<DeferredMethod>());
         foreach (var method in functions.GetMembers().OfType<IMethodSymbol>())
         {
             var function = new MethodReader(method, app, json, []).Read([]);
@@ -62,8 +82,10 @@ internal static class ClientReader
             {
                 methods.Add(read);
             }
+
+            deferred.AddRange(function is null ? [] : DeferredMethods.Read(method, function, json));
         }
 
-        return methods;
+        return (methods, deferred);
     }
 }

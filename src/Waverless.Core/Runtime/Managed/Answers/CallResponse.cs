@@ -40,6 +40,47 @@ internal static class CallResponse
     }
 
     /// <summary>
+    /// Reads the result of a job or workflow. Without metadata, the type is <see cref="string"/>, a byte
+    /// array or <see cref="InvocationResult"/>.
+    /// </summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static T ReadAny<T>(
+        FunctionAddress callee,
+        in InvocationResult result,
+        JsonTypeInfo<T>? type
+    )
+    {
+        if (type is not null)
+        {
+            return Read(null, callee, result, type)!;
+        }
+
+        if (result is T whole)
+        {
+            return whole;
+        }
+
+        ThrowIfFailed(null, callee, result);
+        return (T)(typeof(T) == typeof(string) ? result.Text : (object)result.Body.ToArray());
+    }
+
+    /// <summary>Returns the exception for a job or workflow that has not succeeded.</summary>
+    /// <param name="subject">Description of the job or workflow.</param>
+    /// <param name="state">Final state. Null if the job or workflow does not exist.</param>
+    /// <param name="error">Reason for the failure. Null if there is none.</param>
+    public static InvocationRefusedException NoResult(
+        string subject,
+        string? state,
+        string? error
+    ) =>
+        new(
+            InvocationStatus.Failed,
+            state is null
+                ? $"The {subject} does not exist, or its status has expired."
+                : $"The {subject} ended as {state}{(error is null ? "." : $": {error}")}"
+        );
+
+    /// <summary>
     /// Throws if a call failed, or if the function responded with an HTTP status of 400 or higher.
     /// </summary>
     /// <exception cref="InvocationRefusedException">The call failed.</exception>

@@ -50,7 +50,11 @@ internal static class PayloadArgument
         {
             var isBody = ParameterSource.Of(parameter.Declaration)?.Kind == ParameterSource.Body;
             var name = isBody ? null : parameter.Declaration.Name;
-            return OrDefault(parameter, c => WebPayload.ArgumentOf(c, name));
+            var acceptsNull = parameter.AcceptsNull;
+            return OrDefault(
+                parameter,
+                c => acceptsNull && WebPayload.IsNull(c) ? null : WebPayload.ArgumentOf(c, name)
+            );
         }
 
         if (parameter.Type == typeof(byte[]))

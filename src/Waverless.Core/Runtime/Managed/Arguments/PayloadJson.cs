@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
+using Waverless.Binary;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -16,14 +17,18 @@ internal static class PayloadJson
     /// The payload is not valid JSON for the type, or violates its validation attributes.
     /// </exception>
     public static T? Read<T>(FunctionContext context, JsonTypeInfo<T> type) =>
-        Read(context, type, static (bytes, type) => JsonSerializer.Deserialize(bytes, type));
+        WebPayload.IsRequest(context)
+            ? Read(context, type, static (bytes, type) => JsonSerializer.Deserialize(bytes, type))
+            : Read(context, type, static (bytes, type) => JsonCodec.Read(bytes, type));
 
     /// <summary>Deserializes the payload.</summary>
     /// <exception cref="InvocationRefusedException">
     /// The payload is not valid JSON for the type, or violates its validation attributes.
     /// </exception>
     public static object? Read(FunctionContext context, JsonTypeInfo type) =>
-        Read(context, type, static (bytes, type) => JsonSerializer.Deserialize(bytes, type));
+        WebPayload.IsRequest(context)
+            ? Read(context, type, static (bytes, type) => JsonSerializer.Deserialize(bytes, type))
+            : Read(context, type, static (bytes, type) => JsonCodec.Of(type).Read<object>(bytes));
 
     private static T? Read<T, TType>(
         FunctionContext context,

@@ -3,8 +3,10 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Jobs;
 
 namespace Waverless.Runtime.Managed;
 
@@ -33,6 +35,26 @@ internal static class WebPayload
     /// <inheritdoc cref="TypeOf(FunctionContext, JsonTypeInfo)"/>
     public static JsonTypeInfo<T> TypeOf<T>(FunctionContext context, JsonTypeInfo<T> type) =>
         (JsonTypeInfo<T>)TypeOf(context, (JsonTypeInfo)type);
+
+    /// <summary>
+    /// Serializes a response. The response to an HTTP request is written as in a minimal API.
+    /// </summary>
+    /// <exception cref="NotSupportedException">The caller would read another value.</exception>
+    public static byte[] Write<T>(FunctionContext context, T value, JsonTypeInfo type) =>
+        !IsRequest(context) && !IsResponseIgnored(context)
+            ? JsonCodec.Of(type).WritePayload(value, isDeclared: true)
+        : type is JsonTypeInfo<T> exact ? JsonSerializer.SerializeToUtf8Bytes(value, exact)
+        : JsonSerializer.SerializeToUtf8Bytes(value, type);
+
+    /// <summary>Returns whether the payload is a JSON <c>null</c> that .NET code has sent.</summary>
+    public static bool IsNull(FunctionContext context) =>
+        context.Payload.Bytes.Length == 4
+        && !IsRequest(context)
+        && IsJson(context)
+        && TextOf(context) == "null";
+
+    private static bool IsResponseIgnored(FunctionContext context) =>
+        context.Call.Event is { } cause && JobTag.Of(cause) is null;
 
     /// <summary>
     /// Returns the metadata of a result's run-time type, by which minimal APIs serialize it. Null if the
@@ -99,7 +121,7 @@ internal static class WebPayload
     /// <summary>
     /// Returns the argument for a <c>string</c> parameter. The first matching rule applies:
     /// <list type="number">
-    /// <item>If the HTTP request has the query parameter <paramref name="name"/>, returns its value.</item>
+    /// <item>If the call has the query parameter <paramref name="name"/>, returns its value.</item>
     /// <item>If the payload is marked as JSON and is a JSON string, returns the decoded string.</item>
     /// <item>Otherwise, returns the payload as text.</item>
     /// </list>
@@ -117,7 +139,9 @@ internal static class WebPayload
                 ?? throw Reject(context, "cannot be read; expected a JSON string");
         }
 
-        return name is not null && IsRequest(context) && QueryValueOf(context, name) is { } member
+        return name is not null
+            && (IsRequest(context) || context.Query is not null)
+            && QueryValueOf(context, name) is { } member
                 ? member
             : IsJson(context) && text.AsSpan().TrimStart() is ['"', ..] ? StringOf(text) ?? text
             : text;
@@ -154,7 +178,8 @@ internal static class WebPayload
             || (IsQuery(context) && context.Payload.Bytes.PositionOf((byte)'=') is not null)
         );
 
-    private static bool IsJson(FunctionContext context) =>
+    /// <summary>Returns whether the payload is marked as JSON.</summary>
+    public static bool IsJson(FunctionContext context) =>
         context.Payload.ContentType is { } type
             ? IsJson(type)
             : Has(context, EventFlags.JsonRequest);

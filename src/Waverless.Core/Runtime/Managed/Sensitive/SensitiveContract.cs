@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
 
 namespace Waverless.Runtime.Managed;
 
@@ -39,8 +40,10 @@ internal sealed class SensitiveContract
     public static SensitiveContract Of(JsonTypeInfo type) =>
         _known.GetValue(
             type,
-            static type =>
+            static declared =>
             {
+                // Payloads also contain the members that the declared contract omits.
+                var type = JsonCodec.Of(declared).Contract;
                 var walk = new TypeWalk(type.Options);
                 var isWhole = walk.Visit(type.Type, type);
                 return new SensitiveContract([.. walk.Names], isWhole, walk.IsOpen);
@@ -85,7 +88,8 @@ internal sealed class SensitiveContract
             return contract.AsResponse;
         }
 
-        var walk = new ValueWalk(type!.Options);
+        type = JsonCodec.Of(type!).Contract;
+        var walk = new ValueWalk(type.Options);
         try
         {
             walk.Visit(value, type);

@@ -24,6 +24,7 @@ internal static class SensitiveMembers
         {
             configure?.Invoke(builder);
             builder.SensitiveJson(input, output);
+            builder.Json ??= (input ?? output) is { } type ? () => type.Options : null;
             if (handler.Method.GetParameters().Any(SensitiveMarks.IsMarked))
             {
                 builder.Sensitive(FunctionManifest.WholePayload);

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Entities.Json;
+namespace Waverless.Binary;
 
 /// <summary>
 /// Gives <c>init</c> properties that the JSON lacks the values of their initializers. The code of a
@@ -66,13 +66,17 @@ internal sealed class InitDefaults
         }
     }
 
-    private static bool IsZero(JsonPropertyInfo property, object owner) =>
-        property.Get!(owner) is not { } value
+    /// <summary>Returns whether a value is the default value of its declared type.</summary>
+    public static bool IsZero(object? value, Type type) =>
+        value is null
         || (
-            property.PropertyType.IsValueType
-            && Nullable.GetUnderlyingType(property.PropertyType) is null
+            type.IsValueType
+            && Nullable.GetUnderlyingType(type) is null
             && value.Equals(ZeroOf(value))
         );
+
+    private static bool IsZero(JsonPropertyInfo property, object owner) =>
+        IsZero(property.Get!(owner), property.PropertyType);
 
     [System.Diagnostics.CodeAnalysis.UnconditionalSuppressMessage(
         "Trimming",
@@ -84,7 +88,10 @@ internal sealed class InitDefaults
 
     private static bool Contains(ReadOnlySpan<byte> json, string name)
     {
-        var reader = new Utf8JsonReader(json);
+        var reader = new Utf8JsonReader(
+            json,
+            new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip }
+        );
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {

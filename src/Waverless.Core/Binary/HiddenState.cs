@@ -1,0 +1,155 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.Binary;
+
+/// <summary>Finds state that System.Text.Json does not restore, such as get-only properties.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Reason)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
+internal static class HiddenState
+{
+    private const BindingFlags Own =
+        BindingFlags.Instance
+        | BindingFlags.Public
+        | BindingFlags.NonPublic
+        | BindingFlags.DeclaredOnly;
+
+    private const string Reason = "Fields are inspected only where dynamic code is supported.";
+
+    /// <summary>Returns the condition of a member's <c>[JsonIgnore]</c>. Null if it has none.</summary>
+    public static JsonIgnoreCondition? IgnoreConditionOf(JsonPropertyInfo property) =>
+        (property.AttributeProvider as MemberInfo)
+            ?.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false)
+            ?.Condition;
+
+    /// <summary>Gives a read-only member a setter, if the member has a value of its own.</summary>
+    public static ContractTraits AddSetter(JsonPropertyInfo property)
+    {
+        var isIgnored =
+            property.AttributeProvider is FieldInfo
+                ? property.Options.IgnoreReadOnlyFields
+                : property.Options.IgnoreReadOnlyProperties;
+        if (isIgnored || IgnoreConditionOf(property) == JsonIgnoreCondition.WhenReading)
+        {
+            return ContractTraits.None;
+        }
+
+        property.Set = property.AttributeProvider switch
+        {
+            FieldInfo field => field.SetValue,
+            PropertyInfo { SetMethod: not null } hidden => hidden.SetValue,
+            PropertyInfo automatic when BackingFieldOf(automatic) is { } field => field.SetValue,
+            _ => null,
+        };
+        if (property.Set is not null)
+        {
+            return ContractTraits.HasAddedMembers;
+        }
+
+        if (property.AttributeProvider is not PropertyInfo view || FieldOf(view) is not { } shown)
+        {
+            return ContractTraits.None;
+        }
+
+        // Only the name suggests that the property shows this field, so each written value is checked.
+        var get = property.Get!;
+        property.Set = (owner, value) =>
+        {
+            var fits = value is null || shown.FieldType.IsInstanceOfType(value);
+            if (fits && (shown.GetValue(owner) is null || !Equals(get(owner), value)))
+            {
+                shown.SetValue(owner, value);
+            }
+        };
+        return ContractTraits.HasAddedMembers | ContractTraits.CanLoseState;
+    }
+
+    /// <summary>Returns false if the properties that are not restored can only be computed.</summary>
+    public static bool CanHaveMoreFields(Type type, int restored) =>
+        !RuntimeFeature.IsDynamicCodeSupported
+        || ClassesOf(type).Sum(one => one.GetFields(Own).Length) > restored;
+
+    /// <summary>
+    /// Makes a collection class fail to serialize if one of its own members has changed. JSON contains
+    /// only the items.
+    /// </summary>
+    public static ContractTraits RejectMembersOfCollection(JsonTypeInfo info)
+    {
+        if (info.CreateObject is not { } create || !RuntimeFeature.IsDynamicCodeSupported)
+        {
+            return ContractTraits.None;
+        }
+
+        var members = (
+            from owner in ClassesOf(info.Type)
+            where owner.Namespace?.Split('.')[0] is not ("System" or "Microsoft")
+            from member in owner.GetMembers(Own & ~BindingFlags.NonPublic)
+            let state = member is PropertyInfo one ? BackingFieldOf(one) : member as FieldInfo
+            where state is not null && !member.IsDefined(typeof(JsonIgnoreAttribute))
+            select (member.Name, State: state)
+        ).ToList();
+        if (members.Count == 0)
+        {
+            return ContractTraits.None;
+        }
+
+        var (fresh, next) = (create(), info.OnSerializing);
+        info.OnSerializing = value =>
+        {
+            foreach (var (name, state) in members)
+            {
+                if (!Equals(state.GetValue(value), state.GetValue(fresh)))
+                {
+                    throw new NotSupportedException(
+                        $"This {info.Type.Name} cannot be written as JSON, because the JSON of a "
+                            + $"collection has no place for '{name}'. Use a class that contains the "
+                            + "collection. To omit the member, add [JsonIgnore]."
+                    );
+                }
+            }
+
+            next?.Invoke(value);
+        };
+        return ContractTraits.IsChanged;
+    }
+
+    private static IEnumerable<Type> ClassesOf(Type type)
+    {
+        for (var at = type; at is not null; at = at.BaseType)
+        {
+            yield return at;
+        }
+    }
+
+    private static FieldInfo? BackingFieldOf(PropertyInfo property) =>
+        RuntimeFeature.IsDynamicCodeSupported
+            ? property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", Own)
+            : null;
+
+    /// <summary>
+    /// Returns the private field that is named after a property, such as <c>_items</c> for <c>Items</c>.
+    /// Null if there is none.
+    /// </summary>
+    private static FieldInfo? FieldOf(PropertyInfo property)
+    {
+        if (
+            !RuntimeFeature.IsDynamicCodeSupported
+            || property.DeclaringType is not { } owner
+            || owner.Namespace?.Split('.')[0] is "System" or "Microsoft"
+        )
+        {
+            return null;
+        }
+
+        var name = JsonNamingPolicy.CamelCase.ConvertName(property.Name);
+        return
+            (owner.GetField($"_{name}", Own) ?? owner.GetField(name, Own)) is { } field
+            && field.FieldType.IsAssignableTo(property.PropertyType)
+            ? field
+            : null;
+    }
+}

@@ -1,0 +1,7 @@
+using System.Text.Json.Serialization;
+
+namespace Waverless.Binary;
+
+/// <summary>JSON metadata of strings, for workflows whose class has no JSON context.</summary>
+[JsonSerializable(typeof(string))]
+internal sealed partial class TextJson : JsonSerializerContext;

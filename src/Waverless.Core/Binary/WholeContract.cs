@@ -1,0 +1,272 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.Binary;
+
+/// <summary>
+/// Extends the contracts of serializer options, so that they keep fields, tuples and properties without a
+/// public setter, and reject undeclared subtypes. Thread-safe.
+/// </summary>
+internal sealed class WholeContract
+{
+    private const string Reason = "Fields are inspected only where dynamic code is supported.";
+
+    private static readonly Type[] Stacks =
+    [
+        typeof(Stack<>),
+        typeof(ConcurrentStack<>),
+        typeof(ImmutableStack<>),
+        typeof(IImmutableStack<>),
+    ];
+
+    private readonly ConcurrentDictionary<Type, ContractTraits> _traits = [];
+    private readonly JsonSerializerOptions _declared;
+    private readonly bool _isStored;
+
+    /// <param name="declared">Options with a resolver.</param>
+    /// <param name="isStored">
+    /// Whether values are always read as the type with which they were written. Otherwise, a value of an
+    /// abstract type is accepted, because the receiver can read it as another type.
+    /// </param>
+    public WholeContract(JsonSerializerOptions declared, bool isStored)
+    {
+        (_declared, _isStored) = (declared, isStored);
+        Options = new JsonSerializerOptions(declared)
+        {
+            IncludeFields = true,
+            TypeInfoResolver = declared.TypeInfoResolver!.WithAddedModifier(info =>
+                _traits[info.Type] = Extend(info)
+            ),
+        };
+        Options.MakeReadOnly();
+    }
+
+    public JsonSerializerOptions Options { get; }
+
+    /// <summary>Returns the error for an instance of a subtype that would be read as its base.</summary>
+    public static NotSupportedException UndeclaredSubtype(Type actual, Type declared) =>
+        new(
+            $"An instance of {actual.Name} cannot be written as JSON, because it would be read as "
+                + $"{declared.Name}. Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] "
+                + $"to {declared.Name}."
+        );
+
+    /// <summary>Returns the contracts of all values that a value of a type can contain.</summary>
+    public static IEnumerable<JsonTypeInfo> PartsOf(JsonTypeInfo root)
+    {
+        var seen = new HashSet<Type>();
+        var open = new Queue<JsonTypeInfo>([root]);
+        while (open.TryDequeue(out var owner))
+        {
+            var types = owner
+                .Properties.Where(one => one is { Get: not null, CustomConverter: null })
+                .Select(one => one.PropertyType)
+                .Concat(
+                    owner.PolymorphismOptions?.DerivedTypes.Select(one => one.DerivedType) ?? []
+                )
+                .Append(Nullable.GetUnderlyingType(owner.Type) ?? owner.ElementType);
+            foreach (var type in types.OfType<Type>().Where(seen.Add))
+            {
+                if (root.Options.TryGetTypeInfo(type, out var part))
+                {
+                    open.Enqueue(part);
+                    yield return part;
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the name of a public field that a contract omits. Null if there is none.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
+    public static string? FindOmittedField(JsonTypeInfo info) =>
+        info is { Kind: JsonTypeInfoKind.Object, Options.IncludeFields: false }
+        && RuntimeFeature.IsDynamicCodeSupported
+            ? info
+                .Type.GetFields(BindingFlags.Instance | BindingFlags.Public)
+                .Where(field => !field.IsDefined(typeof(JsonIgnoreAttribute)))
+                .Where(field => !field.IsDefined(typeof(JsonIncludeAttribute)))
+                .Where(field => !info.Properties.Any(one => Shows(one, field)))
+                .Select(field => $"{info.Type.Name}.{field.Name}")
+                .FirstOrDefault()
+            : null;
+
+    /// <summary>Returns the traits of a type, without those of its parts.</summary>
+    public ContractTraits TraitsOf(JsonTypeInfo info) => _traits.GetValueOrDefault(info.Type);
+
+    private static bool Shows(JsonPropertyInfo property, FieldInfo field) =>
+        property.Name.Equals(field.Name, StringComparison.OrdinalIgnoreCase);
+
+    private ContractTraits Extend(JsonTypeInfo info)
+    {
+        // System.Text.Json reverses a stack, and reads a subtype without a discriminator as its base.
+        var traits =
+            IsStack(info.Type)
+            || info.PolymorphismOptions?.DerivedTypes.Any(one => one.TypeDiscriminator is null)
+                == true
+                ? ContractTraits.CanLoseState
+                : ContractTraits.None;
+        return traits
+            | info.Kind switch
+            {
+                JsonTypeInfoKind.Object => ExtendObject(info),
+                JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary => ExtendItems(info),
+                _ when info.Type == typeof(object) => ContractTraits.IsChanged,
+                _ => ContractTraits.None,
+            };
+    }
+
+    private static bool IsStack(Type? type) =>
+        type is not null
+        && (
+            (type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
+            || IsStack(type.BaseType)
+        );
+
+    private ContractTraits ExtendObject(JsonTypeInfo info)
+    {
+        var traits = CanBeCreated(info) ? ContractTraits.None : ContractTraits.MayBeUnreadable;
+        if (
+            !info.Type.IsSealed
+            && info.PolymorphismOptions is null
+            && (_isStored || !info.Type.IsAbstract)
+        )
+        {
+            RejectSubtypes(info);
+            traits |= ContractTraits.RejectsSubtypes;
+        }
+
+        var (restored, hasReadOnly) = (0, false);
+        var sample = new Lazy<object?>(() => info.CreateObject?.Invoke());
+        foreach (var property in info.Properties.Where(property => property.Get is not null))
+        {
+            if (IsAddedField(property))
+            {
+                // JSON that was written without the field must stay readable.
+                property.IsRequired = false;
+                traits |= ContractTraits.HasAddedMembers;
+            }
+
+            if (!IsRestored(property, info))
+            {
+                traits |= HiddenState.AddSetter(property);
+            }
+
+            if (IsRestored(property, info) && OmitsOtherValue(property, sample))
+            {
+                property.ShouldSerialize = static (_, _) => true;
+                traits |= ContractTraits.IsChanged;
+            }
+
+            restored += IsRestored(property, info) ? 1 : 0;
+            hasReadOnly |= !IsRestored(property, info);
+        }
+
+        return hasReadOnly && HiddenState.CanHaveMoreFields(info.Type, restored)
+            ? traits | ContractTraits.CanLoseState
+            : traits;
+    }
+
+    private static ContractTraits ExtendItems(JsonTypeInfo info)
+    {
+        var isKnown =
+            info.CreateObject is not null
+            || info.Type.IsArray
+            || info.Type is { IsInterface: true, Name: not "IReadOnlySet`1" }
+                && info.Type.Namespace == typeof(List<>).Namespace;
+        return (isKnown ? ContractTraits.None : ContractTraits.MayBeUnreadable)
+            | HiddenState.RejectMembersOfCollection(info);
+    }
+
+    private static bool CanBeCreated(JsonTypeInfo info) =>
+        info.CreateObject is not null
+        || info.PolymorphismOptions is not null
+        || (
+            info.ConstructorAttributeProvider is ConstructorInfo constructor
+            && constructor.GetParameters().Length
+                == info.Properties.Count(one =>
+                    one.AssociatedParameter is { IsMemberInitializer: false }
+                )
+        );
+
+    private bool IsAddedField(JsonPropertyInfo property) =>
+        !_declared.IncludeFields
+        && property.AttributeProvider is FieldInfo field
+        && !field.IsDefined(typeof(JsonIncludeAttribute));
+
+    /// <summary>
+    /// Returns whether null or zero is omitted, although an absent member can be read as another value.
+    /// </summary>
+    private static bool OmitsOtherValue(JsonPropertyInfo property, Lazy<object?> sample)
+    {
+        var condition =
+            HiddenState.IgnoreConditionOf(property) ?? property.Options.DefaultIgnoreCondition;
+        var type = property.PropertyType;
+        var canBeNull = !type.IsValueType || Nullable.GetUnderlyingType(type) is not null;
+        var isOmitted =
+            condition == JsonIgnoreCondition.WhenWritingDefault
+            || (condition == JsonIgnoreCondition.WhenWritingNull && canBeNull);
+        if (!isOmitted || property.IsExtensionData)
+        {
+            return false;
+        }
+
+        return property.AssociatedParameter is { } parameter
+            ? parameter.HasDefaultValue && !InitDefaults.IsZero(parameter.DefaultValue, type)
+            : sample.Value is not { } fresh || !InitDefaults.IsZero(property.Get!(fresh), type);
+    }
+
+    private static void RejectSubtypes(JsonTypeInfo info)
+    {
+        var (declared, next) = (info.Type, info.OnSerializing);
+        info.OnSerializing = value =>
+        {
+            if (value.GetType() != declared)
+            {
+                throw UndeclaredSubtype(value.GetType(), declared);
+            }
+
+            next?.Invoke(value);
+        };
+    }
+
+    private static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        property.Set is not null
+        || property.AssociatedParameter is not null
+        || (
+            (
+                property.ObjectCreationHandling
+                ?? owner.PreferredPropertyObjectCreationHandling
+                ?? owner.Options.PreferredObjectCreationHandling
+            ) == JsonObjectCreationHandling.Populate
+            && property.PropertyType is { IsValueType: false } type
+            && type != typeof(string)
+        );
+}
+
+/// <summary>Describes how the extended contract of a type differs from the declared contract.</summary>
+[Flags]
+internal enum ContractTraits
+{
+    None = 0,
+
+    /// <summary>The extended contract can write or read other JSON.</summary>
+    IsChanged = 1,
+
+    /// <summary>The extended contract reads members that the declared contract skips.</summary>
+    HasAddedMembers = 2,
+
+    /// <summary>The extended contract throws for an instance of a subtype.</summary>
+    RejectsSubtypes = 4,
+
+    /// <summary>Some values cannot be restored from their JSON.</summary>
+    CanLoseState = 8,
+
+    /// <summary>System.Text.Json can write the type, but may be unable to create it.</summary>
+    MayBeUnreadable = 16,
+}

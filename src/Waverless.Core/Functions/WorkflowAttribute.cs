@@ -1,0 +1,12 @@
+namespace Waverless.Functions;
+
+/// <summary>
+/// Declares a method of a class with <see cref="FunctionsAttribute"/> as a workflow. The method takes a
+/// <c>WorkflowContext</c>, at most one input, and services, and returns a task.
+/// </summary>
+/// <remarks>
+/// The input and the result are strings or types in the class's JSON context. Each request, key change or
+/// timer that another attribute declares starts a workflow.
+/// </remarks>
+[AttributeUsage(AttributeTargets.Method, Inherited = false)]
+public sealed class WorkflowAttribute : Attribute;

@@ -1,0 +1,110 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Workflows;
+
+/// <summary>One workflow, as returned by a typed client.</summary>
+/// <remarks>
+/// In a function, events and cancellations are sent when the function's writes are committed. The methods
+/// then return true without checking the workflow's state.
+/// </remarks>
+/// <typeparam name="T">Type of the workflow's result.</typeparam>
+public sealed class WorkflowHandle<T>
+{
+    private readonly FunctionCaller _caller;
+    private readonly string _function;
+    private readonly JsonTypeInfo<T>? _type;
+
+    internal WorkflowHandle(
+        FunctionCaller caller,
+        string function,
+        string id,
+        JsonTypeInfo<T>? type
+    ) => (_caller, _function, Id, _type) = (caller, function, id, type);
+
+    /// <summary>Id of the workflow, for <see cref="IWorkflows"/>.</summary>
+    public string Id { get; }
+
+    private IWorkflows Workflows => _caller.Resolve<IWorkflows>();
+
+    /// <summary>Waits until the workflow has ended, and returns its result.</summary>
+    /// <param name="ct">Cancels the wait, but not the workflow.</param>
+    /// <exception cref="InvocationRefusedException">
+    /// The workflow has failed, was cancelled or terminated, or does not exist.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">Called from a function instead of host code.</exception>
+    public async Task<T> GetResultAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        _caller.EnsureHostCode("wait for a workflow");
+        var workflow = await Workflows.WaitAsync(_function, Id, ct);
+        return workflow is { State: WorkflowState.Succeeded }
+            ? CallResponse.ReadAny(
+                FunctionAddress.Parse(_function),
+                workflow.Result ?? InvocationResult.Completed(),
+                _type
+            )
+            : throw CallResponse.NoResult(
+                $"workflow '{Id}' of '{_function}'",
+                workflow?.State.ToString(),
+                workflow?.Error
+            );
+    }
+
+    /// <summary>Sends an event with data to the workflow.</summary>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event.</param>
+    /// <param name="type">JSON metadata of the data.</param>
+    /// <param name="ct">Cancels the wait for the commit.</param>
+    /// <returns>False if the workflow has ended or does not exist.</returns>
+    public async Task<bool> RaiseEventAsync<TData>(
+        string name,
+        TData data,
+        JsonTypeInfo<TData> type,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        if (_caller.Context is not { } context)
+        {
+            return await Workflows.RaiseEventAsync(_function, Id, name, data, type, ct);
+        }
+
+        await context.RaiseWorkflowEventAsync(_function, Id, name, data, type);
+        return true;
+    }
+
+    /// <inheritdoc cref="RaiseEventAsync{TData}(string, TData, JsonTypeInfo{TData}, CancellationToken)"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task<bool> RaiseEventAsync<TData>(
+        string name,
+        TData data,
+        CancellationToken ct = default
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return RaiseEventAsync(name, data, WebJson.TypeOf<TData>(), ct);
+    }
+
+    /// <summary>Cancels the workflow, which then runs its compensations.</summary>
+    /// <param name="ct">Cancels the wait for the commit.</param>
+    /// <returns>False if the workflow has ended or does not exist.</returns>
+    public async Task<bool> CancelAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        if (_caller.Context is not { } context)
+        {
+            return await Workflows.CancelAsync(_function, Id, ct);
+        }
+
+        await context.CancelWorkflowAsync(_function, Id);
+        return true;
+    }
+}
