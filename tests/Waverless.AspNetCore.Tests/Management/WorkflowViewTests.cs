@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Functions;
-using Waverless.Hosting.Views;
 using Waverless.Nodes;
 using Waverless.Workflows;
 

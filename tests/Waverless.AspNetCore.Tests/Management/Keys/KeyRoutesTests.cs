@@ -6,7 +6,6 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Timers;
 
 namespace Waverless.AspNetCore.Management.Keys;
 

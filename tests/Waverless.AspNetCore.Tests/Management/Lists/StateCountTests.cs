@@ -3,7 +3,6 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Functions;
 using Waverless.Hosting.Views;
 using Waverless.Jobs;
 using Waverless.Nodes;
