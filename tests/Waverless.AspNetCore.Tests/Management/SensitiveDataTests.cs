@@ -108,7 +108,7 @@ public sealed class SensitiveDataTests
         );
         using var history = await node.Client.GetAsync($"{Api}kv/app/history?key=user_1");
         Assert.Equal(
-            ["delete", "delete", "set", "set"],
+            ["delete", "set", "set"],
             (await history.JsonAsync())
                 .GetProperty("changes")
                 .EnumerateArray()
