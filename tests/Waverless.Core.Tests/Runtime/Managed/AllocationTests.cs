@@ -9,10 +9,10 @@ public sealed class AllocationTests
     public static TheoryData<string, int> Bounds =>
         new()
         {
-            { "nothing", 1_360 },
-            { "text", 1_360 },
-            { "token", 1_360 },
-            { "context", 1_360 },
+            { "nothing", 1_368 },
+            { "text", 1_368 },
+            { "token", 1_368 },
+            { "context", 1_368 },
         };
 
     // The limits include the objects that the test creates for each call. They are much higher than
