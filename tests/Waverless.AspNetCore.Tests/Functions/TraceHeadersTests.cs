@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Functions;
 
 // An activity listener receives the activities of all hosts in a process, so no other tests may
 // run.
-[Collection("Spans of the web server")]
+[Collection(AloneInProcess.Name)]
 public sealed class TraceHeadersTests
 {
     private const string TraceId = "0af7651916cd43dd8448eb211c80319c";

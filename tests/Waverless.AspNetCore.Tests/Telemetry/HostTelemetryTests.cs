@@ -8,6 +8,7 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Telemetry;
 
+[Collection(AloneInProcess.Name)]
 public sealed class HostTelemetryTests
 {
     [Fact]

@@ -13,7 +13,7 @@ namespace Waverless.AspNetCore.Telemetry;
 /// <summary>
 /// Export of traces, metrics and logs to an OpenTelemetry collector, enabled by one setting.
 /// </summary>
-[Collection("Spans of the web server")]
+[Collection(AloneInProcess.Name)]
 public sealed class OtlpExportTests
 {
     [Theory]
