@@ -66,7 +66,10 @@ public abstract class SdkApp(string tool) : IAsyncLifetime
             ["PATH"] = Environment.GetEnvironmentVariable("PATH")!,
             ["HOME"] = _folder,
         };
-        var folder = new AppFolder(Path.Combine(_folder, "alone")).Acquire(package);
+
+        // Tests run concurrently, and an AppFolder deletes the folders that it does not know.
+        var root = Path.Combine(_folder, Path.GetRandomFileName());
+        var folder = new AppFolder(root).Acquire(package);
         var command = ArtifactCommand.Of(package)!;
         var program = command.Find(folder, variables["PATH"])!;
         var plan = new StartPlan("tested", folder, program, command.Arguments, variables);
