@@ -157,3 +157,46 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, node: "1"}
             exp_annotations: {summary: "Logs of node 1 do not reach Loki."}
+
+  - name: stuck workflows on two nodes
+    interval: 1m
+    input_series:
+      - {series: 'waverless_workflow_stuck{app="shop", function="pay", node="1"}', values: "1x10"}
+      - {series: 'waverless_workflow_stuck{app="shop", function="pay", node="2"}', values: "2x10"}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: WaverlessWorkflowsStuck
+        exp_alerts:
+          - exp_labels: {severity: critical, app: shop, function: pay}
+            exp_annotations: {summary: "3 workflows of shop/pay need attention."}
+
+  - name: the first failure of a workflow, and a later one
+    interval: 1m
+    input_series:
+      - series: 'waverless_workflow_ended_total{app="shop", function="pay", state="Failed"}'
+        values: "1x30 2x10"
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: WaverlessWorkflowsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, app: shop, function: pay}
+            exp_annotations: {summary: "Workflows of shop/pay failed in the last 15 minutes."}
+      - eval_time: 25m
+        alertname: WaverlessWorkflowsFail
+        exp_alerts: []
+      - eval_time: 35m
+        alertname: WaverlessWorkflowsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, app: shop, function: pay}
+            exp_annotations: {summary: "Workflows of shop/pay failed in the last 15 minutes."}
+
+  - name: background work that keeps failing
+    interval: 1m
+    input_series:
+      - {series: 'waverless_background_failing{node="1"}', values: "1x10"}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: WaverlessBackgroundWorkFails
+        exp_alerts:
+          - exp_labels: {severity: warning, node: "1"}
+            exp_annotations: {summary: "Background work of node 1 keeps failing. Run 'waverless doctor'."}

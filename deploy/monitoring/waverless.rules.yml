@@ -27,6 +27,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.app }} has {{ $value }} dead letters. Replay or drop them."
+      - alert: WaverlessWorkflowsStuck
+        expr: sum by (app, function) (waverless_workflow_stuck) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} workflows of {{ $labels.app }}/{{ $labels.function }} need attention."
+      - alert: WaverlessWorkflowsFail
+        # The first failure creates the series, and increase() does not count that failure.
+        expr: |
+          count by (app, function) (
+            increase(waverless_workflow_ended_total{state="Failed"}[15m]) > 0
+              or (waverless_workflow_ended_total{state="Failed"}
+                unless waverless_workflow_ended_total{state="Failed"} offset 15m))
+        labels: {severity: warning}
+        annotations:
+          summary: "Workflows of {{ $labels.app }}/{{ $labels.function }} failed in the last 15 minutes."
+      - alert: WaverlessBackgroundWorkFails
+        expr: waverless_background_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Background work of node {{ $labels.node }} keeps failing. Run 'waverless doctor'."
       - alert: WaverlessBacklogGrows
         expr: sum by (node, app) (waverless_event_backlog) > 50000
         for: 5m

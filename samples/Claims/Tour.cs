@@ -20,7 +20,9 @@ internal sealed class Tour(HostProcess host, Bank bank, HttpClient http)
     {
         var folder = Directory.CreateTempSubdirectory("waverless-claims-").FullName;
         var passed = false;
-        var log = new LogCheck();
+
+        // The bank declines one claim, whose workflow then fails.
+        var log = new LogCheck(1900);
         try
         {
             await using var host = new HostProcess(folder, log);

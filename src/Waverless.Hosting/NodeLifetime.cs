@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
 using Waverless.Hosting.Joining;
+using Waverless.Hosting.Views;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting;
@@ -17,6 +18,7 @@ internal sealed class NodeLifetime(
     NodeStart start,
     JoinCoordinator joins,
     DrainClock drain,
+    WorkflowProblems workflows,
     TimeProvider time,
     ILogger<NodeLifetime> logger,
     IServiceProvider services,
@@ -34,6 +36,7 @@ internal sealed class NodeLifetime(
         await start.OpenAsync(cancellationToken);
         var step = TimeSpan.FromSeconds(RunLimits.StepSeconds);
         _sampleTimer = time.CreateTimer(_ => node.Runs.Tick(), null, step, step);
+        node.Runner.Listeners.Workflows.ObserveStuck(workflows.CountStuck);
         joins.Resume();
         if (lifetime is null)
         {

@@ -37,7 +37,14 @@ internal static class LogGroups
     [
         (
             Faults.Functions,
-            [LogId.FunctionThrew, LogId.EventFailed, LogId.BatchFailed, LogId.DeadLetter]
+            [
+                LogId.FunctionThrew,
+                LogId.EventFailed,
+                LogId.BatchFailed,
+                LogId.DeadLetter,
+                LogId.WorkflowFailed,
+                LogId.StepRetried,
+            ]
         ),
         (
             Faults.Store,

@@ -65,6 +65,9 @@ internal static class LogId
     public const int LeaveUnconfirmed = 1705;
     public const int MembershipListenerFailed = 1706;
     public const int WarmingFailed = 1801;
+    public const int WorkflowFailed = 1900;
+    public const int WorkflowStuck = 1901;
+    public const int StepRetried = 1902;
     public const int DiskFull = 2000;
     public const int DiskFailed = 2002;
     public const int HistoryUnusable = 2003;

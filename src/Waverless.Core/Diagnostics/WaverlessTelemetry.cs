@@ -70,6 +70,15 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: background tasks that keep failing. 0 on a healthy node.</summary>
     public const string BackgroundFailing = "waverless.background.failing";
 
+    /// <summary>Counter: workflows that have ended, by app, function and state.</summary>
+    public const string WorkflowsEnded = "waverless.workflow.ended";
+
+    /// <summary>Gauge: workflows that need attention, by app and function.</summary>
+    public const string WorkflowsStuck = "waverless.workflow.stuck";
+
+    /// <summary>Counter: failed attempts of workflow steps, by app and function.</summary>
+    public const string WorkflowStepFailures = "waverless.workflow.step.failures";
+
     /// <summary>Gauge: deployed apps.</summary>
     public const string Apps = "waverless.app.count";
 

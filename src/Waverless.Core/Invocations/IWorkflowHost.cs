@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -29,6 +30,12 @@ internal interface IWorkflowHost
 
     /// <summary>The event of the invocation and its lane. Null if another node owns the event.</summary>
     (FunctionLane Lane, PendingEvent Event)? Source { get; }
+
+    /// <summary>Metrics and log entries of workflows.</summary>
+    WorkflowReports Reports { get; }
+
+    /// <summary>Runs an action after the invocation's final commit, if that commit succeeds.</summary>
+    void OnCommitted(Action action);
 
     /// <summary>Converts a failure of the store to the error of the invocation.</summary>
     InvocationRefusedException ToException(StorageException failure);

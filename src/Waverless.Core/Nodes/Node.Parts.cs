@@ -58,6 +58,7 @@ internal sealed partial class Node
                     ? () => measure() with { Backlog = Backlog.All.Sum(app => app.Count) }
                     : null,
             },
+            Workflows = new(_parts.Meters, _parts.Labels, _parts.Loggers),
             Recorder = recorder,
             History = history,
         };

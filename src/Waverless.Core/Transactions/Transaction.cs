@@ -30,6 +30,9 @@ internal sealed class Transaction(
     /// </summary>
     public bool IsConflicted { get; private set; }
 
+    /// <summary>Runs after a successful commit. Null for no action.</summary>
+    public Action? Committed { get; set; }
+
     /// <summary>Whether the run has buffered writes.</summary>
     public bool HasWrites => Writes.HasWrites;
 

@@ -115,6 +115,7 @@ public sealed class LongWorkflowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_full_history_fails_further_results_and_still_runs_compensations()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -152,13 +153,13 @@ public sealed class LongWorkflowTests
         );
         var id = await flow.BeginAsync();
 
-        for (var i = 0; i < 13; i++)
+        for (var i = 0; i < 12; i++)
         {
             await flow.RaiseAsync(id, "unread", new string('x', 1_000_000));
         }
 
         var failed = await Assert.ThrowsAsync<FailedEventsException>(() =>
-            flow.AdvanceAsync(TimeSpan.FromHours(1))
+            flow.RaiseAsync(id, "unread")
         );
         await flow.AdvanceAsync(TimeSpan.FromDays(1));
 
@@ -167,6 +168,7 @@ public sealed class LongWorkflowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_workflow_that_exceeds_its_steps_can_call_functions_to_compensate()
     {
         await using var flow = await FlowHost.StartAsync(

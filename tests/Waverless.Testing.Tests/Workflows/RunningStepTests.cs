@@ -109,6 +109,7 @@ public sealed class RunningStepTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.StepRetried, LogId.WorkflowFailed)]
     public async Task An_attempt_fails_at_its_timeout_and_is_retried()
     {
         await using var flow = await FlowHost.StartAsync(

@@ -41,6 +41,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task Changed_code_stops_the_workflow_before_anything_runs()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
@@ -68,6 +69,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task A_stopped_workflow_continues_by_itself_when_the_code_matches_again()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
@@ -85,6 +87,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task Workflows_continue_with_the_version_with_which_they_began()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
@@ -136,6 +139,7 @@ public sealed class WorkflowChangeTests
     [Theory]
     [InlineData(false, "Code: step 'one', end.")]
     [InlineData(true, "Code: step 'one', end. The code failed: FormatException: unreadable")]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task Code_that_ends_before_the_end_of_the_history_stops_the_workflow(
         bool throws,
         string error
@@ -157,6 +161,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task A_retry_from_a_step_after_the_difference_keeps_the_history()
     {
         await using var flow = await FlowHost.StartAsync(NewAsync);
@@ -174,6 +179,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task A_stopped_workflow_goes_on_from_a_step()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
@@ -191,6 +197,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task A_stopped_workflow_is_cancelled_with_its_compensations()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
@@ -206,6 +213,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task Code_that_waits_for_something_else_is_reported()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -242,6 +250,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_step_cannot_use_the_context()
     {
         await using var flow = await FlowHost.StartAsync(

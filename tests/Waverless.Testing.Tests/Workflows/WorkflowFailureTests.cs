@@ -9,6 +9,7 @@ public sealed class WorkflowFailureTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ExpectsLog(LogId.StepRetried, LogId.WorkflowFailed)]
     public async Task A_failed_step_is_retried_and_then_compensated_in_reverse_order()
     {
         var (attempts, log) = (0, new List<string>());
@@ -180,6 +181,7 @@ public sealed class WorkflowFailureTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_workflow_runs_again_from_a_step_with_other_input()
     {
         var log = new List<string>();

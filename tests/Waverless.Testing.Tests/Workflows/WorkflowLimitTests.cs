@@ -9,6 +9,7 @@ public sealed class WorkflowLimitTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Beyond_the_number_of_steps_only_compensations_have_room()
     {
         var undone = 0;
@@ -34,6 +35,7 @@ public sealed class WorkflowLimitTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Beyond_the_size_of_the_history_only_compensations_have_room()
     {
         var undone = 0;
@@ -84,6 +86,7 @@ public sealed class WorkflowLimitTests
             flow.BeginAsync("", new string('x', 201))
         );
         await Assert.ThrowsAsync<ArgumentException>(() => flow.BeginAsync("", "a/b"));
+        await Assert.ThrowsAsync<ArgumentException>(() => flow.BeginAsync("", ".."));
         await Assert.ThrowsAsync<ArgumentException>(async () =>
             await flow.Workflows.StartAsync("app/upper", ct: Ct)
         );
@@ -126,6 +129,7 @@ public sealed class WorkflowLimitTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Long_errors_are_cut()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -138,6 +142,7 @@ public sealed class WorkflowLimitTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Workflows_are_listed_in_pages()
     {
         await using var flow = await FlowHost.StartAsync(

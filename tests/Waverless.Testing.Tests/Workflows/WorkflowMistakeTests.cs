@@ -13,6 +13,7 @@ public sealed class WorkflowMistakeTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_step_whose_result_cannot_be_stored_runs_once()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -30,6 +31,7 @@ public sealed class WorkflowMistakeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_step_cannot_take_ids_and_random_numbers_of_the_workflow(bool isId)
     {
         await using var flow = await FlowHost.StartAsync(
@@ -50,6 +52,7 @@ public sealed class WorkflowMistakeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.StepRetried)]
     public async Task A_step_can_have_more_attempts_than_its_function()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -68,6 +71,7 @@ public sealed class WorkflowMistakeTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_call_that_cannot_be_sent_fails_also_after_a_crash()
     {
         await using var flow = await FlowHost.StartAsync(

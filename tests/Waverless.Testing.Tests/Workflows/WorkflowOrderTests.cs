@@ -57,6 +57,7 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_retry_gets_the_results_and_pauses_that_ended_after_the_failure()
     {
         var isBroken = true;
@@ -103,6 +104,7 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_retry_cannot_skip_steps_that_were_compensated()
     {
         await using var flow = await FlowHost.StartAsync(

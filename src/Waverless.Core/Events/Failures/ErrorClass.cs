@@ -32,7 +32,7 @@ public enum ErrorClass : byte
     /// </summary>
     Permission = 5,
 
-    /// <summary>A value, batch or result was larger than allowed.</summary>
+    /// <summary>A value, batch, result or number of reads exceeded a limit. Not retried by default.</summary>
     TooLarge = 6,
 
     /// <summary>The payload could not be converted to the type that the function expects.</summary>

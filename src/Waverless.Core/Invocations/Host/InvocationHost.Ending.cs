@@ -222,6 +222,7 @@ internal sealed partial class InvocationHost
                     answer.IsRecorded = true;
                 }
 
+                _transaction?.Committed?.Invoke();
                 return new FunctionOutcome(result, true);
             case CommitStatus.ConditionFailed when committed.FailedCondition < reads:
                 return Conflicted();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Scheduling.Warming;
 
@@ -18,6 +19,8 @@ internal sealed class InvocationListeners(
 {
     /// <summary>Statistics of completed invocations, by function and time.</summary>
     public required RunStatistics Runs { get; init; }
+
+    public required WorkflowReports Workflows { get; init; }
 
     /// <summary>
     /// Selects and records invocations for the history. Null if the history is disabled.

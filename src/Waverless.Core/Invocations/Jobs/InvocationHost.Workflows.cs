@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -24,6 +25,11 @@ internal sealed partial class InvocationHost : IWorkflowHost
 
     (FunctionLane Lane, PendingEvent Event)? IWorkflowHost.Source =>
         _call is { Lane: { } lane, Pending: { } pending } ? (lane, pending) : null;
+
+    WorkflowReports IWorkflowHost.Reports => runner.Listeners.Workflows;
+
+    void IWorkflowHost.OnCommitted(Action action) =>
+        EnsureTransaction(Function).Committed += action;
 
     InvocationRefusedException IWorkflowHost.ToException(StorageException failure) =>
         ToException(failure);

@@ -158,6 +158,14 @@ internal sealed partial class WorkflowTurn
         var lifetime = Lifetime;
         _records.WriteTo(_batch.Commit, lifetime < OneMillisecond ? OneMillisecond : lifetime);
         CacheIfReusable(loaded);
+        if (
+            _status is { State: WorkflowState.NeedsAttention, Error: { } reason }
+            && reason != _earlierError
+        )
+        {
+            _host.OnCommitted(() => _host.Reports.LogStuck(Address, _id, Secrets().Mask(reason)));
+        }
+
         var result = await context.Host.CommitAsync(_batch, CancellationToken.None);
         return result.IsCommitted
             ? InvocationResult.Completed()

@@ -60,6 +60,7 @@ internal sealed partial class WorkflowTurn
             }
         );
         _records.Rewrite();
+        _host.OnCommitted(ReportEnd);
         if (_status.Parent is not { } parent)
         {
             return;
@@ -74,6 +75,21 @@ internal sealed partial class WorkflowTurn
         {
             var text = _status.Error ?? $"The workflow '{_id}' ended in the state {state}.";
             Reply(parent, WorkflowInputKind.Failure, stackTrace, Encoding.UTF8.GetBytes(text));
+        }
+    }
+
+    private void ReportEnd()
+    {
+        _host.Reports.CountEnd(Address, _status.State.ToString());
+
+        // A cancelled workflow has a stack trace only if its code or a compensation has failed.
+        if (_status is { State: WorkflowState.Failed } or { StackTrace: not null })
+        {
+            _host.Reports.LogFailed(
+                Address,
+                _id,
+                $"{Secrets().Mask(_run.Error ?? "")}\n{_status.StackTrace}"
+            );
         }
     }
 

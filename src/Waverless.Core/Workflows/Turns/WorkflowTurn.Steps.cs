@@ -211,7 +211,7 @@ internal sealed partial class WorkflowTurn
             await scope.ReleaseAsync();
         }
 
-        var end = new StepEnd(outcome, hasChangedRows ? scope : null, thrown);
+        var end = new StepEnd(step.Item.Name, outcome, hasChangedRows ? scope : null, thrown);
         lock (_ended)
         {
             _ended.Enqueue(end);
@@ -272,6 +272,17 @@ internal sealed partial class WorkflowTurn
         if (outcome.Kind == HistoryKind.Retrying && _run.IsCancelling)
         {
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
+        }
+
+        if (outcome.Kind != HistoryKind.Completed && !_run.IsCancelling)
+        {
+            _host.Reports.CountStepFailure(Address);
+        }
+
+        // A repeated error has no stack trace, and is not logged again.
+        if (outcome is { Kind: HistoryKind.Retrying, StackTrace: { } trace })
+        {
+            _host.Reports.LogRetry(Address, _id, end.Name, trace);
         }
 
         if (end.Sql is not { } scope)
@@ -413,11 +424,17 @@ internal sealed partial class WorkflowTurn
     }
 
     /// <summary>The outcome of one attempt to run a step.</summary>
+    /// <param name="Name">Name of the step.</param>
     /// <param name="Outcome">Result or error of the attempt.</param>
     /// <param name="Sql">
     /// Service scope whose database transaction must be committed with the result. Null if there is
     /// none.
     /// </param>
     /// <param name="Thrown">Exception of the attempt. Null if there is none.</param>
-    private sealed record StepEnd(HistoryItem Outcome, StepScope? Sql, Exception? Thrown);
+    private sealed record StepEnd(
+        string Name,
+        HistoryItem Outcome,
+        StepScope? Sql,
+        Exception? Thrown
+    );
 }

@@ -43,6 +43,9 @@ internal sealed partial class WorkflowTurn(
     private StepScope? _ownScope;
     private bool _usesScope;
 
+    // Error of the workflow before this turn, which was already logged.
+    private string? _earlierError;
+
     public FunctionAddress Address => _call.Address;
 
     public string Id => _id;
@@ -126,6 +129,7 @@ internal sealed partial class WorkflowTurn(
         }
 
         _status = status ?? NewStatus();
+        _earlierError = _status.Error;
         var loaded = await LoadAsync(store);
         if (
             _status.WaitsFor is [WorkflowRecords.Restarting]

@@ -51,6 +51,13 @@ internal sealed class StateCounter(
         return _latest;
     }
 
+    /// <summary>Returns the last counts, and starts to count again. Null if there are none yet.</summary>
+    public StateCounts? Peek()
+    {
+        _ = CountIfOutdated();
+        return _latest;
+    }
+
     private Task CountIfOutdated()
     {
         lock (_lock)

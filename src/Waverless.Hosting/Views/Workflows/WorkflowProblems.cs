@@ -6,8 +6,12 @@ using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Reports this node's stuck and failed workflows to the overview and to <c>doctor</c>.</summary>
-internal sealed class WorkflowProblems(Node node, TimeProvider time, IHostApplicationLifetime host)
+/// <summary>Reports stuck and failed workflows to the overview, <c>doctor</c> and metrics.</summary>
+internal sealed class WorkflowProblems(
+    Node node,
+    TimeProvider time,
+    IHostApplicationLifetime? host = null
+)
 {
     /// <summary>Maximum number of functions to report for each state.</summary>
     private const int NamedMax = 20;
@@ -19,12 +23,18 @@ internal sealed class WorkflowProblems(Node node, TimeProvider time, IHostApplic
     private static readonly string Failed = WorkflowStatusJson.NameOf(WorkflowState.Failed);
 
     public StateCounter Counter { get; } =
-        new(StatusKind.Workflows, node, time, host.ApplicationStopping);
+        new(StatusKind.Workflows, node, time, host?.ApplicationStopping ?? default);
 
     private bool HasWorkflows =>
         node.Catalog.Current.Apps.Values.Any(app =>
             app.Manifest.Functions.Any(function => function.IsWorkflow)
         );
+
+    /// <summary>Returns the stuck workflows of the last count. A gauge cannot wait for the store.</summary>
+    public IEnumerable<(FunctionAddress Function, long Count)> CountStuck() =>
+        node.IsReady && HasWorkflows && Counter.Peek() is { } counts
+            ? counts.Of(Stuck).Select(one => (one.Function, one.All))
+            : [];
 
     public async ValueTask<IReadOnlyList<Alert>> FindAlertsAsync(CancellationToken ct) =>
         HasWorkflows && await Counter.ReadAsync(CountTimeout, ct) is { } counts

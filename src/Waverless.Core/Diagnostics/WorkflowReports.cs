@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+
+namespace Waverless.Diagnostics;
+
+/// <summary>Writes the metrics and log entries of workflows. Thread-safe.</summary>
+/// <remarks>Uses the event ids 1900 to 1949. The caller masks sensitive values in errors.</remarks>
+internal sealed partial class WorkflowReports
+{
+    private readonly MetricLabels _labels;
+    private readonly ILogger _logger;
+    private readonly Meter _meter;
+    private readonly Counter<long> _ended;
+    private readonly Counter<long> _stepFailures;
+
+    public WorkflowReports(IMeterFactory meters, MetricLabels labels, ILoggerFactory loggers)
+    {
+        _labels = labels;
+        _logger = loggers.CreateLogger("Waverless.Workflows");
+        _meter = meters.Create(WaverlessTelemetry.MeterName);
+        _ended = _meter.CreateCounter<long>(
+            WaverlessTelemetry.WorkflowsEnded,
+            "{workflow}",
+            "Workflows that have ended."
+        );
+        _stepFailures = _meter.CreateCounter<long>(
+            WaverlessTelemetry.WorkflowStepFailures,
+            "{attempt}",
+            "Failed attempts of workflow steps."
+        );
+    }
+
+    /// <summary>Registers the gauge of the workflows that need attention.</summary>
+    public void ObserveStuck(Func<IEnumerable<(FunctionAddress Function, long Count)>> count) =>
+        _meter.CreateObservableGauge(
+            WaverlessTelemetry.WorkflowsStuck,
+            () =>
+                count()
+                    .GroupBy(one => _labels.Function(one.Function), one => one.Count)
+                    .Select(group => new Measurement<long>(group.Sum(), TagsOf(group.Key))),
+            "{workflow}",
+            "Workflows that need attention."
+        );
+
+    public void CountEnd(FunctionAddress function, string state)
+    {
+        var tags = TagsOf(_labels.Function(function));
+        tags.Add("state", state);
+        _ended.Add(1, tags);
+    }
+
+    public void CountStepFailure(FunctionAddress function) =>
+        _stepFailures.Add(1, TagsOf(_labels.Function(function)));
+
+    [LoggerMessage(1900, LogLevel.Error, "Workflow '{Workflow}' of {Function} failed: {Error}")]
+    public partial void LogFailed(FunctionAddress function, string workflow, string error);
+
+    [LoggerMessage(
+        1901,
+        LogLevel.Error,
+        "Workflow '{Workflow}' of {Function} needs attention. Fix its code, or retry or cancel the "
+            + "workflow. {Error}"
+    )]
+    public partial void LogStuck(FunctionAddress function, string workflow, string error);
+
+    [LoggerMessage(
+        1902,
+        LogLevel.Warning,
+        "Step '{Step}' of workflow '{Workflow}' of {Function} failed and will be retried: {Error}"
+    )]
+    public partial void LogRetry(
+        FunctionAddress function,
+        string workflow,
+        string step,
+        string error
+    );
+
+    private static TagList TagsOf(FunctionLabels labels) =>
+        new() { { "app", labels.App }, { "function", labels.Function } };
+}
