@@ -1,6 +1,8 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -36,6 +38,18 @@ internal static class HiddenState
         if (isIgnored || IgnoreConditionOf(property) == JsonIgnoreCondition.WhenReading)
         {
             return ContractTraits.None;
+        }
+
+        if (
+            property.AttributeProvider is PropertyInfo { SetMethod: null } wrapper
+            && BackingFieldOf(wrapper) is not null
+            && FieldOf(wrapper) is { } list
+            && list.FieldType.IsAssignableTo(typeof(IList))
+        )
+        {
+            // The property wraps a private list. Replacing the wrapper would separate the two.
+            property.Set = (owner, value) => Refill(list.GetValue(owner), value);
+            return ContractTraits.HasAddedMembers | ContractTraits.CanLoseState;
         }
 
         property.Set = property.AttributeProvider switch
@@ -115,6 +129,48 @@ internal static class HiddenState
             next?.Invoke(value);
         };
         return ContractTraits.IsChanged;
+    }
+
+    /// <summary>Makes a value fail to serialize if its JSON would contain nothing of its content.</summary>
+    public static ContractTraits RejectOpaque(JsonTypeInfo info)
+    {
+        var isOpaque =
+            info.Type == typeof(StringBuilder)
+            || (
+                info is { Type.IsValueType: true, Properties.Count: 0 }
+                && Nullable.GetUnderlyingType(info.Type) is null
+            );
+        if (!isOpaque || info.CreateObject is not { } create)
+        {
+            return ContractTraits.None;
+        }
+
+        var next = info.OnSerializing;
+        info.OnSerializing = value =>
+        {
+            if (value is not StringBuilder { Length: 0 } && !value.Equals(create()))
+            {
+                throw new NotSupportedException(
+                    $"This {info.Type.Name} cannot be written as JSON, because no public member shows its "
+                        + "content. Use another type, or add a converter."
+                );
+            }
+
+            next?.Invoke(value);
+        };
+        return ContractTraits.IsChanged;
+    }
+
+    private static void Refill(object? target, object? source)
+    {
+        if (target is IList { IsFixedSize: false } list && source is IEnumerable items)
+        {
+            list.Clear();
+            foreach (var item in items)
+            {
+                list.Add(item);
+            }
+        }
     }
 
     private static IEnumerable<Type> ClassesOf(Type type)

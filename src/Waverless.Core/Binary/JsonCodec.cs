@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -26,12 +25,13 @@ internal sealed class JsonCodec
     private readonly JsonDialect[] _dialects = [];
     private readonly Lazy<JsonTypeInfo?> _base;
 
-    private JsonCodec(JsonTypeInfo declared, bool isStored)
+    private JsonCodec(JsonTypeInfo declared, bool isStored, bool isWhole = false)
     {
         (_declared, Contract, _isStored) = (declared, declared, isStored);
         _base = new(FindPolymorphicBase, LazyThreadSafetyMode.PublicationOnly);
-        if (declared.Options.TypeInfoResolver is null)
+        if (isWhole || declared.Options.TypeInfoResolver is null)
         {
+            _canLoseState = isWhole && ReadLogic.Exists(declared.Type);
             return;
         }
 
@@ -65,9 +65,11 @@ internal sealed class JsonCodec
                 _rejectsSubtypes = own.HasFlag(ContractTraits.RejectsSubtypes);
                 _canLoseState =
                     all.HasFlag(ContractTraits.CanLoseState)
-                    || (HasAddedMembers && all.HasFlag(ContractTraits.MayBeUnreadable));
+                    || (
+                        (HasAddedMembers || isStored) && all.HasFlag(ContractTraits.MayBeUnreadable)
+                    );
                 _defaults = InitDefaults.Of(Contract);
-                _dialects = isStored ? [] : JsonDialect.Of(Contract);
+                _dialects = JsonDialect.Of(Contract);
                 return;
             }
         }
@@ -94,7 +96,10 @@ internal sealed class JsonCodec
         _codecs.GetValue(type, static type => new JsonCodec(type, isStored: false));
 
     /// <summary>Creates a codec for values that are always read as the same type.</summary>
-    public static JsonCodec ForStored(JsonTypeInfo type) => new(type, isStored: true);
+    /// <param name="type">Contract of the values.</param>
+    /// <param name="isWhole">Whether the contract already has all members that it can store.</param>
+    public static JsonCodec ForStored(JsonTypeInfo type, bool isWhole) =>
+        new(type, isStored: true, isWhole);
 
     /// <summary>Serializes a value.</summary>
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
@@ -147,7 +152,8 @@ internal sealed class JsonCodec
         new(
             $"This {type.Name} cannot be written as JSON, because '{member}' would have another value "
                 + $"when it is read. To keep the value, {fix}use a type that JSON restores, and give "
-                + "the member a setter or a constructor parameter. To omit it, add [JsonIgnore]."
+                + "the member a setter or a constructor parameter. Setters and constructors must not "
+                + "change a value that is read. To omit the member, add [JsonIgnore]."
         );
 
     /// <inheritdoc cref="Read{T}(ReadOnlySpan{byte}, JsonTypeInfo{T})"/>
@@ -185,11 +191,21 @@ internal sealed class JsonCodec
         failure is NotSupportedException or InvalidOperationException or ArgumentException;
 
     /// <summary>Returns whether a context was generated only for writing, and lists no members.</summary>
+    /// <remarks>Does not create the attribute, whose constructor throws for the strict defaults.</remarks>
     private static bool IsWriteOnly(JsonTypeInfo type) =>
         (type.OriginatingResolver as JsonSerializerContext)
             ?.GetType()
-            .GetCustomAttribute<JsonSourceGenerationOptionsAttribute>()
-            ?.GenerationMode == JsonSourceGenerationMode.Serialization;
+            .CustomAttributes.Where(one =>
+                one.AttributeType == typeof(JsonSourceGenerationOptionsAttribute)
+            )
+            .SelectMany(one => one.NamedArguments)
+            .Any(one =>
+                one
+                    is {
+                        MemberName: nameof(JsonSourceGenerationOptionsAttribute.GenerationMode),
+                        TypedValue.Value: (int)JsonSourceGenerationMode.Serialization
+                    }
+            ) == true;
 
     /// <summary>Returns whether the options of a contract would create the same contract.</summary>
     private static bool IsFromResolver(JsonTypeInfo type) =>

@@ -96,6 +96,18 @@ internal sealed class WholeContract
                 .FirstOrDefault()
             : null;
 
+    /// <summary>Lets a member read the numbers that it writes as strings.</summary>
+    public static ContractTraits ReadQuotedNumbers(JsonPropertyInfo property)
+    {
+        if (property.NumberHandling != JsonNumberHandling.WriteAsString)
+        {
+            return ContractTraits.None;
+        }
+
+        property.NumberHandling |= JsonNumberHandling.AllowReadingFromString;
+        return ContractTraits.IsChanged;
+    }
+
     /// <summary>Returns the traits of a type, without those of its parts.</summary>
     public ContractTraits TraitsOf(JsonTypeInfo info) => _traits.GetValueOrDefault(info.Type);
 
@@ -145,6 +157,7 @@ internal sealed class WholeContract
         var sample = new Lazy<object?>(() => info.CreateObject?.Invoke());
         foreach (var property in info.Properties.Where(property => property.Get is not null))
         {
+            traits |= ReadQuotedNumbers(property);
             if (IsAddedField(property))
             {
                 // JSON that was written without the field must stay readable.
@@ -167,7 +180,11 @@ internal sealed class WholeContract
             hasReadOnly |= !IsRestored(property, info);
         }
 
-        return hasReadOnly && HiddenState.CanHaveMoreFields(info.Type, restored)
+        traits |= HiddenState.RejectOpaque(info);
+        return
+            (hasReadOnly && HiddenState.CanHaveMoreFields(info.Type, restored))
+            || info.Properties.Any(property => IsPopulated(property, info))
+            || ReadLogic.Exists(info.Type)
             ? traits | ContractTraits.CanLoseState
             : traits;
     }
@@ -238,15 +255,16 @@ internal sealed class WholeContract
     private static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo owner) =>
         property.Set is not null
         || property.AssociatedParameter is not null
-        || (
-            (
-                property.ObjectCreationHandling
-                ?? owner.PreferredPropertyObjectCreationHandling
-                ?? owner.Options.PreferredObjectCreationHandling
-            ) == JsonObjectCreationHandling.Populate
-            && property.PropertyType is { IsValueType: false } type
-            && type != typeof(string)
-        );
+        || IsPopulated(property, owner);
+
+    private static bool IsPopulated(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        (
+            property.ObjectCreationHandling
+            ?? owner.PreferredPropertyObjectCreationHandling
+            ?? owner.Options.PreferredObjectCreationHandling
+        ) == JsonObjectCreationHandling.Populate
+        && property.PropertyType is { IsValueType: false } type
+        && type != typeof(string);
 }
 
 /// <summary>Describes how the extended contract of a type differs from the declared contract.</summary>

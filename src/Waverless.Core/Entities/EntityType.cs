@@ -101,6 +101,9 @@ public sealed class EntityType<T>
     /// <summary>Version of the entities that this program writes.</summary>
     internal static int Version => T.Migration?.Version ?? EntityVersion.First;
 
+    internal IndexedMembers Indexed =>
+        field ??= new(_json, Indexes.SelectMany(index => index.Properties));
+
     private EntityCodec<T> Codec => field ??= new EntityCodec<T>(_json);
 
     /// <summary>
@@ -133,12 +136,17 @@ public sealed class EntityType<T>
         }
     }
 
+    /// <summary>Returns whether an entry belongs to another type whose keys match the pattern.</summary>
+    internal bool IsForeign(KvEntry entry) =>
+        KeyOwnership.CanBeForeign(Pattern, entry.Key.Span) && !IsEntity(entry);
+
     internal KvKey KeyOf(T entity) => _keyOf(entity).Key;
 
     /// <summary>Returns the keys of an entity's index entries, in the order of the indexes.</summary>
     internal KvKey[] IndexKeysOf(T entity, KvKey key)
     {
         var keys = Indexes.IsEmpty ? [] : new KvKey[Indexes.Length];
+        entity = Indexed.HasConverted ? Codec.Read(Codec.Write(entity))! : entity;
         for (var index = 0; index < keys.Length; index++)
         {
             keys[index] = Indexes[index].KeyOf(entity, key);
@@ -174,11 +182,25 @@ public sealed class EntityType<T>
             return T.Migration!.Convert(entry);
         }
 
-        return Codec.Read(
-                version == EntityVersion.First
-                    ? entry.Value.Span
-                    : EntityVersion.Remove(entry.Value.Span)
-            )
+        T? entity;
+        try
+        {
+            var json = entry.Value.Span;
+            entity = Codec.Read(version == EntityVersion.First ? json : EntityVersion.Remove(json));
+        }
+        catch (JsonException invalid)
+        {
+            throw new JsonException(
+                $"The key '{entry.Key}' does not contain a valid {typeof(T).Name}. Add a migration, or "
+                    + $"correct or erase the key. {invalid.Message}",
+                invalid.Path,
+                invalid.LineNumber,
+                invalid.BytePositionInLine,
+                invalid
+            );
+        }
+
+        return entity
             ?? throw new JsonException(
                 $"The key '{entry.Key}' contains null; expected JSON for {typeof(T).Name}."
             );

@@ -137,6 +137,12 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntityStor
 {
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
 
+    public async ValueTask<bool> ContainsAsync(KvKey key) =>
+        (
+            context.Services.GetKeyedService<IKvStore>(context.Address.App) is { } committed
+            && await committed.GetAsync(key) is not null
+        ) || await GetAsync(key) is not null;
+
     public ValueTask<KvPage> ScanAsync(KvRange range) => context.ScanAsync(range);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch) => context.CommitAsync(batch);

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -152,6 +153,39 @@ public sealed partial class PayloadRuleTests
         Assert.Equal(new Note("x"), await host.Invoke<Note>("a/titled"));
     }
 
+    [Fact]
+    public async Task A_value_that_reading_would_change_is_refused()
+    {
+        static async Task<string> RefusalOfAsync<T>(T value) =>
+            (
+                await Assert.ThrowsAsync<NotSupportedException>(() =>
+                    CopyAsync(value, WebType<T>())
+                )
+            ).Message;
+
+        Assert.Contains("'password'", await RefusalOfAsync(new Hashed("a")));
+        Assert.Contains("'net'", await RefusalOfAsync(new Price { Net = 1.5m }));
+        Assert.Contains("StringBuilder", await RefusalOfAsync(new StringBuilder("a")));
+        Assert.Contains("OpaqueId", await RefusalOfAsync(new OpaqueId(1)));
+        Assert.Equal(2, (await CopyAsync(new Price { Net = 2 }, WebType<Price>()))!.Net);
+    }
+
+    [Fact]
+    public async Task A_read_only_wrapper_stays_connected_to_its_list()
+    {
+        var basket = new Basket();
+        basket.Add(1);
+
+        var copy = await CopyAsync(basket, WebType<Basket>());
+        copy!.Add(2);
+
+        Assert.Equal([1, 2], copy.Items);
+    }
+
+    [Fact]
+    public async Task A_context_with_the_strict_defaults_works() =>
+        Assert.Equal(new Note("x"), await CopyAsync(new Note("x"), Strict.Default.Note));
+
     private static JsonTypeInfo<T> WebType<T>() =>
         (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 
@@ -167,6 +201,38 @@ public sealed partial class PayloadRuleTests
         );
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
         return await invoker.CallAsync("a/echo", value, type, type);
+    }
+
+    internal sealed class Hashed(string password)
+    {
+        public string Password { get; } = $"hash of {password}";
+    }
+
+    internal sealed class Price
+    {
+        public decimal Net { get; set; }
+
+        public int Rounded
+        {
+            get => (int)Net;
+            set => Net = value;
+        }
+    }
+
+    internal readonly struct OpaqueId(int number)
+    {
+        public override string ToString() => $"{number}";
+    }
+
+    internal sealed class Basket
+    {
+        private readonly List<int> _items = [];
+
+        public Basket() => Items = _items.AsReadOnly();
+
+        public IReadOnlyList<int> Items { get; }
+
+        public void Add(int item) => _items.Add(item);
     }
 
     internal interface ITitled
@@ -208,6 +274,10 @@ public sealed partial class PayloadRuleTests
     [JsonSerializable(typeof(Note))]
     [JsonSerializable(typeof(Payment))]
     internal sealed partial class Sparse : JsonSerializerContext;
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Strict)]
+    [JsonSerializable(typeof(Note))]
+    internal sealed partial class Strict : JsonSerializerContext;
 
     [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Serialization)]
     [JsonSerializable(typeof(Note))]

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
@@ -10,12 +9,10 @@ namespace Waverless.Entities.Json;
 internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
     where T : class, IEntity<T>
 {
-    // Null for a generated contract, which already contains all members that it can store.
-    private readonly JsonCodec? _codec = json.Options.TypeInfoResolver
-        is EntityContract
-            or EntityJson<T>
-        ? null
-        : JsonCodec.ForStored(json);
+    private readonly JsonCodec _codec = JsonCodec.ForStored(
+        json,
+        isWhole: json.Options.TypeInfoResolver is EntityContract or EntityJson<T>
+    );
 
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
     public byte[] Write(T entity)
@@ -25,12 +22,7 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
             throw WholeContract.UndeclaredSubtype(entity.GetType(), typeof(T));
         }
 
-        if (_codec is not null)
-        {
-            return _codec.Write(entity);
-        }
-
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(entity, json);
+        var bytes = _codec.Write(entity);
         return
             json.Options.TypeInfoResolver is EntityContract { HasUnstoredMembers: true } generated
             && Read(bytes) is { } copy
@@ -44,8 +36,7 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
             : bytes;
     }
 
-    public T? Read(ReadOnlySpan<byte> bytes) =>
-        _codec is null ? JsonSerializer.Deserialize(bytes, json) : _codec.Read<T>(bytes);
+    public T? Read(ReadOnlySpan<byte> bytes) => _codec.Read<T>(bytes);
 
     private bool KeepsSubtype(Type type) =>
         json.Kind != JsonTypeInfoKind.Object

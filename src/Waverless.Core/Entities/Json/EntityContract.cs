@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
 
 namespace Waverless.Entities.Json;
 
@@ -91,6 +92,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     {
         var members = _members = [];
         var arguments = _arguments = [];
+        object CreateEmpty() => create([.. arguments.Select(one => one.DefaultValue)]);
         _types[typeof(TClass)] = options =>
             JsonMetadataServices.CreateObjectInfo(
                 options,
@@ -99,7 +101,9 @@ public sealed class EntityContract : IJsonTypeInfoResolver
                     ObjectCreator = arguments.Count == 0 ? () => create([]) : null,
                     ObjectWithParameterizedConstructorCreator =
                         arguments.Count == 0 ? null : create,
-                    PropertyMetadataInitializer = _ => [.. members.Select(one => one(options))],
+                    PropertyMetadataInitializer = _ =>
+                        [.. members.Select(one => KeepChangedDefault(one(options), CreateEmpty))],
+                    NumberHandling = options.NumberHandling,
                     ConstructorParameterMetadataInitializer = () => [.. arguments],
                 }
             );
@@ -169,6 +173,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
                 }
             );
             configure?.Invoke(info);
+            WholeContract.ReadQuotedNumbers(info);
             return info;
         });
         return this;
@@ -216,13 +221,46 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     {
         foreach (var (owner, name, get) in _unstored)
         {
-            if (owner == entity.GetType() && !AreEqual(get(entity), get(copy)))
+            // A value that is computed from the clock also differs from itself.
+            if (
+                owner == entity.GetType()
+                && get(entity) is var value
+                && !AreEqual(value, get(copy))
+                && (value is not (ValueType or string) || Equals(value, get(entity)))
+            )
             {
                 return name;
             }
         }
 
         return null;
+    }
+
+    /// <summary>Writes null or zero if an omitted member would be read as another value.</summary>
+    private static JsonPropertyInfo KeepChangedDefault(
+        JsonPropertyInfo member,
+        Func<object> createEmpty
+    )
+    {
+        if (member is not { ShouldSerialize: { } isWritten, Get: { } get })
+        {
+            return member;
+        }
+
+        object? initial;
+        try
+        {
+            initial = get(createEmpty());
+        }
+        catch (Exception refused) when (refused is not OutOfMemoryException)
+        {
+            // The constructor validates its arguments, so the initial value is unknown.
+            initial = new object();
+        }
+
+        member.ShouldSerialize = (owner, value) =>
+            isWritten(owner, value) || isWritten(owner, initial);
+        return member;
     }
 
     private static bool AreEqual(object? left, object? right) =>

@@ -43,13 +43,6 @@ internal sealed class IndexArea
 
     public KvRange RangeOf(string index) => KvRange.Prefix($"{Prefix}{index}/");
 
-    /// <summary>Reads an index completely, and returns the keys of an entity's entries.</summary>
-    public IAsyncEnumerable<KvKey> EntriesOfAsync(IEntityStore store, string index, KvKey entity) =>
-        store
-            .ScanAllAsync(RangeOf(index))
-            .Select(entry => entry.Key)
-            .Where(entry => IndexKeys.IsEntryOf(entry.Span, entity.Span));
-
     /// <summary>Adds the area and the index of a key.</summary>
     /// <returns>Prefix of the keys that would add nothing more. Null if there is none.</returns>
     private static string? Add(List<IndexArea> areas, string key)

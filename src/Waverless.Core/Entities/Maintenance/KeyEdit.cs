@@ -49,7 +49,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             .Except(_cleared);
         foreach (var (area, index) in deleted.IsCommitted ? remaining : [])
         {
-            await foreach (var entry in area.EntriesOfAsync(_entities, index, key))
+            await foreach (var entry in _entities.EntriesOfAsync(area.RangeOf(index), key))
             {
                 // If the entity has been saved again, the entry can be current.
                 last = await store.CommitQuietlyAsync(
@@ -217,7 +217,12 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
 
         if (kind?.CanMaintain(state) == true)
         {
-            if (kind.FindIndexKeys(entry, out _) is { } computed)
+            if (
+                kind.FindIndexKeys(entry, out _) is { } computed
+                && await computed
+                    .ToAsyncEnumerable()
+                    .AllAsync(async (one, _) => await _entities.GetAsync(one) is not null, ct)
+            )
             {
                 _cleared.UnionWith(
                     state
@@ -245,7 +250,9 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         var found = new List<KvKey>();
         foreach (var index in state.Indexes)
         {
-            found.AddRange(await area.EntriesOfAsync(_entities, index, key).ToListAsync(ct));
+            found.AddRange(
+                await _entities.EntriesOfAsync(area.RangeOf(index), key).ToListAsync(ct)
+            );
             _cleared.Add((area, index));
         }
 

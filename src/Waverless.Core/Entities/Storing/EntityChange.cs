@@ -24,6 +24,8 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
     /// <summary>Whether the commit fails if the entity already exists.</summary>
     public bool IsNew { get; init; }
 
+    private static StoredEntity Absent => new(T.Entity, null, []);
+
     /// <summary>Replaces the entity, or deletes it if the value is null.</summary>
     public async ValueTask<CommitResult> CommitAsync(T? value)
     {
@@ -34,9 +36,10 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
             // For a new entity, skip reading the old value: the commit fails if the key already
             // exists.
             var old =
-                IsNew ? Describe(null, null)
+                IsNew ? Absent
                 : store.GetCached(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known
-                : Describe(await store.GetAsync(key));
+                : await store.GetAsync(key) is { } entry ? await DescribeAsync(state, entry)
+                : Absent;
             var result = await CommitAsync(state, old, value);
             if (
                 result.Status != CommitStatus.ConditionFailed
@@ -57,13 +60,13 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         while (true)
         {
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
-            if (await store.GetAsync(key) is not { } entry)
+            if (await store.GetAsync(key) is not { } entry || T.Entity.IsForeign(entry))
             {
                 return CommitResult.ConditionFailed(0);
             }
 
             var old = T.Entity.Decode(entry);
-            var described = Describe(old, entry.Number);
+            var described = await DescribeAsync(state, entry, old);
             var result = await CommitAsync(state, described, change(old));
             if (result.Status != CommitStatus.ConditionFailed || _isDuplicate)
             {
@@ -123,11 +126,14 @@ internal sealed class EntityChange<T>(IEntityStore store, KvKey key)
         EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, Lifetime);
     }
 
-    private StoredEntity Describe(KvEntry? entry) =>
-        entry is { } present
-            ? Describe(T.Entity.Decode(present), present.Number)
-            : Describe(null, null);
-
-    private StoredEntity Describe(T? entity, ulong? revision) =>
-        new(T.Entity, revision, entity is null ? [] : T.Entity.IndexKeysOf(entity, key));
+    private async ValueTask<StoredEntity> DescribeAsync(
+        IndexState state,
+        KvEntry entry,
+        T? entity = null
+    ) =>
+        new(
+            T.Entity,
+            entry.Number,
+            await EntityWrite.FindEntriesAsync(store, state, entry, entity)
+        );
 }

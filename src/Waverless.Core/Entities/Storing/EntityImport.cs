@@ -87,7 +87,9 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
         {
             var (key, json, after) = _pending[count];
             var old = stored[count];
-            var before = old is { } entry ? T.Entity.IndexKeysOf(T.Entity.Decode(entry), key) : [];
+            var before = old is { } entry
+                ? await EntityWrite.FindEntriesAsync<T>(_entities, state, entry)
+                : [];
             if (
                 await EntityWrite.ClaimAsync<T>(_entities, _batch, before, after, claimed) is
                 { } duplicate

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -25,9 +26,22 @@ internal static class EntityOperations
         }
     }
 
+    /// <summary>Reads an index completely, and returns the keys of an entity's entries.</summary>
+    public static IAsyncEnumerable<KvKey> EntriesOfAsync(
+        this IEntityStore store,
+        KvRange index,
+        KvKey entity
+    ) =>
+        store
+            .ScanAllAsync(index)
+            .Select(entry => entry.Key)
+            .Where(entry => IndexKeys.IsEntryOf(entry.Span, entity.Span));
+
     public static async ValueTask<T?> ReadAsync<T>(this IEntityStore store, EntityKey<T> key)
         where T : class, IEntity<T> =>
-        await store.GetAsync(key.Key) is { } entry ? T.Entity.Decode(entry) : null;
+        await store.GetAsync(key.Key) is { } entry && !T.Entity.IsForeign(entry)
+            ? T.Entity.Decode(entry)
+            : null;
 
     public static ValueTask<CommitResult> SaveAsync<T>(
         this IEntityStore store,

@@ -24,6 +24,53 @@ internal static class EntityWrite
         batch.Set(T.Entity.StateKey, IndexState.Encode(names));
     }
 
+    /// <summary>Returns the keys of the index entries that a stored entity has.</summary>
+    /// <param name="store">Store of the entities.</param>
+    /// <param name="state">State of the indexes.</param>
+    /// <param name="entry">The stored entity.</param>
+    /// <param name="entity">The decoded entry. Null to decode it.</param>
+    /// <exception cref="InvalidOperationException">The key belongs to another type.</exception>
+    public static async ValueTask<KvKey[]> FindEntriesAsync<T>(
+        IEntityStore store,
+        IndexState state,
+        KvEntry entry,
+        T? entity = null
+    )
+        where T : class, IEntity<T>
+    {
+        if (entity is null && T.Entity.IsForeign(entry))
+        {
+            throw new InvalidOperationException(
+                $"The key '{entry.Key}' contains a value of another type than {typeof(T).Name}, and was not "
+                    + "changed. Use key patterns that do not overlap, for example with '_' before each part."
+            );
+        }
+
+        var keys = T.Entity.IndexKeysOf(entity ?? T.Entity.Decode(entry), entry.Key);
+        if (
+            EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version
+            && T.Entity.Indexed.AreFixedBy(entry.Value.Span)
+        )
+        {
+            return keys;
+        }
+
+        // The values may have been different when the entries were written.
+        var found = new List<KvKey>();
+        foreach (var (index, key) in T.Entity.Indexes.Zip(keys))
+        {
+            found.AddRange(
+                !state.Contains(index.Name) || await store.ContainsAsync(key)
+                    ? [key]
+                    : await store
+                        .EntriesOfAsync(KvRange.Prefix(index.Prefix), entry.Key)
+                        .ToListAsync()
+            );
+        }
+
+        return [.. found];
+    }
+
     /// <summary>Claims the values that an entity gains in unique indexes.</summary>
     /// <param name="store">Store of the entities.</param>
     /// <param name="batch">The batch that writes the entity.</param>

@@ -8,6 +8,9 @@ internal interface IEntityStore
 {
     ValueTask<KvEntry?> GetAsync(KvKey key);
 
+    /// <summary>Returns whether a key exists. If it does, the read is not part of a transaction.</summary>
+    async ValueTask<bool> ContainsAsync(KvKey key) => await GetAsync(key) is not null;
+
     ValueTask<KvPage> ScanAsync(KvRange range);
 
     ValueTask<CommitResult> CommitAsync(KvBatch batch);

@@ -189,7 +189,8 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
         _read++;
         _batch.RequireRevision(entry.Key, entry.Number);
         var entity = T.Entity.Decode(entry);
-        if (!_isConverting || EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version)
+        var isCurrent = EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version;
+        if (isCurrent ? !HasChangingValues(entity, entry) : !_isConverting)
         {
             foreach (var index in missing)
             {
@@ -215,6 +216,16 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
             Set(key, json, entry.DeadlineMs);
         }
     }
+
+    /// <summary>
+    /// Returns whether each read gives an entity other indexed values, as the initializer
+    /// <c>Guid.NewGuid()</c> of a new property does. The build then stores the values.
+    /// </summary>
+    private static bool HasChangingValues(T entity, KvEntry entry) =>
+        !T.Entity.Indexed.AreFixedBy(entry.Value.Span)
+        && !T
+            .Entity.IndexKeysOf(entity, entry.Key)
+            .SequenceEqual(T.Entity.IndexKeysOf(T.Entity.Decode(entry), entry.Key));
 
     private void Set(KvKey key, ReadOnlySpan<byte> value, long deadlineMs)
     {

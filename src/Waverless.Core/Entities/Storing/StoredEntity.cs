@@ -8,5 +8,5 @@ namespace Waverless.Entities.Storing;
 /// different indexes.
 /// </param>
 /// <param name="Revision">Revision number of the entity. Null if it does not exist.</param>
-/// <param name="IndexKeys">Keys of its index entries, in the order of the indexes.</param>
+/// <param name="IndexKeys">Keys of its index entries.</param>
 internal sealed record StoredEntity(object Type, ulong? Revision, KvKey[] IndexKeys);

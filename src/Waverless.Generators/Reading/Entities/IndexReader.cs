@@ -21,26 +21,68 @@ internal sealed class IndexReader(
     public List<string[]> Read()
     {
         var indexes = new List<string[]>();
-        foreach (var property in properties)
+        foreach (var symbol in properties.Append<ISymbol>(type))
         {
-            foreach (var attribute in property.GetAttributes().Where(one => one.Is(Names.Index)))
+            foreach (var attribute in IndexesOf(symbol))
             {
-                Add(
-                    indexes,
-                    attribute,
-                    NamesOf(attribute) is { Length: > 0 } ? null : [property.Name],
-                    property
-                );
+                Add(indexes, attribute, NamesOf(attribute, symbol), symbol);
             }
         }
 
-        foreach (var attribute in type.GetAttributes().Where(one => one.Is(Names.Index)))
+        // An index of the type itself replaces an inherited index of the same properties.
+        foreach (var symbol in properties.Append<ISymbol>(type).SelectMany(BasesOf))
         {
-            Add(indexes, attribute, NamesOf(attribute), type);
+            foreach (var attribute in IndexesOf(symbol))
+            {
+                if (
+                    NamesOf(attribute, symbol) is { } names
+                    && !indexes.Exists(one => one.SequenceEqual(names))
+                )
+                {
+                    Add(indexes, attribute, names, symbol);
+                }
+            }
         }
 
+        findings.AddRange(
+            from declared in type.GetAttributes()
+            where declared.Is("System.Text.Json.Serialization.JsonDerivedTypeAttribute")
+            from subtype in declared
+                .ConstructorArguments.Select(one => one.Value)
+                .OfType<INamedTypeSymbol>()
+            where !SymbolEqualityComparer.Default.Equals(subtype, type)
+            from symbol in subtype.GetMembers().Add(subtype)
+            from attribute in IndexesOf(symbol)
+            where IsSet(attribute, "IsUnique")
+            select Finding.At(
+                Rules.BadIndex,
+                Names.LocationOf(attribute, symbol),
+                symbol.Name,
+                type.Name,
+                "is declared by a subtype; move the property to the entity type"
+            )
+        );
         return indexes;
     }
+
+    private static IEnumerable<AttributeData> IndexesOf(ISymbol symbol) =>
+        symbol.GetAttributes().Where(one => one.Is(Names.Index));
+
+    /// <summary>Returns the base types of a type, or the properties that a property overrides.</summary>
+    private static IEnumerable<ISymbol> BasesOf(ISymbol symbol) =>
+        (
+            (ISymbol?)(symbol as IPropertySymbol)?.OverriddenProperty
+            ?? (symbol as ITypeSymbol)?.BaseType
+        )
+            is { } inherited
+            ? BasesOf(inherited).Prepend(inherited)
+            : [];
+
+    /// <summary>Returns the properties of an index. Null if a property's attribute lists names.</summary>
+    private static string[]? NamesOf(AttributeData attribute, ISymbol symbol) =>
+        symbol is not IPropertySymbol ? NamesOf(attribute)
+        : NamesOf(attribute).Length > 0 ? null
+        : [symbol.Name];
 
     private void Add(
         List<string[]> indexes,
