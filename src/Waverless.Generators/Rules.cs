@@ -178,7 +178,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor StepAssigns = Warning(
         "WVL028",
         "A step assigns a variable of the workflow",
-        "The step assigns '{0}', but a recorded step does not run again when the workflow continues; return "
+        "The step changes '{0}', but a recorded step does not run again when the workflow continues; return "
             + "the value from the step"
     );
 
@@ -197,7 +197,26 @@ internal static class Rules
     public static readonly DiagnosticDescriptor WaitInWhenAny = Warning(
         "WVL031",
         "A wait for an event competes in Task.WhenAny",
-        "If this wait loses, it still receives the next event; use '{0}.Race', or pass a timeout to the wait"
+        "If this wait loses, it still receives the next event; begin it in '{0}.Race', or give it a timeout"
+    );
+
+    public static readonly DiagnosticDescriptor HiddenCancellation = Warning(
+        "WVL032",
+        "Workflow code hides a cancellation",
+        "If the workflow is cancelled here, the code after it still runs; {0}"
+    );
+
+    public static readonly DiagnosticDescriptor LoopVariableInStep = Warning(
+        "WVL033",
+        "A step reads a loop variable too late",
+        "The step starts after the loop has changed '{0}'; copy the variable inside the loop"
+    );
+
+    public static readonly DiagnosticDescriptor SkippedCleanup = Warning(
+        "WVL034",
+        "A cancellation can skip a step that cleans up",
+        "A lost race, or a cancellation during the previous step, skips this step; run it after the 'try' "
+            + "block or the race, and in '{0}.OnFailure'"
     );
 
     public static readonly DiagnosticDescriptor BadWorkflow = Error(

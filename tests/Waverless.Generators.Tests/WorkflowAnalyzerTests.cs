@@ -143,6 +143,20 @@ public sealed class WorkflowAnalyzerTests
     [InlineData(
         "log.LogInformation(\"At {Time}\", DateTime.UtcNow); Console.WriteLine($\"{DateTime.Now}\");"
     )]
+    [InlineData(
+        "await Task.WhenAny(flow.TryWaitForEvent<int>(id, null, new CancellationTokenSource().Token));"
+    )]
+    [InlineData(
+        "var t = await Task.WhenAny(flow.Call(id), flow.Sleep(day)); await t; await flow.Call(id);"
+    )]
+    [InlineData(
+        "try { await flow.Call(id); } catch (StepFailedException) { } await flow.Call(id);"
+    )]
+    [InlineData(
+        "try { await flow.Call(id); } catch { await flow.Call(id); throw; } await flow.Call(id);"
+    )]
+    [InlineData("for (var i = 0; i < 3; i++) await flow.Step(id, async () => i + Seen.Count);")]
+    [InlineData("try { await flow.Race(() => flow.Sleep(day)); } finally { await flow.Call(id); }")]
     public async Task Correct_code_gets_no_warning(string statements) =>
         Assert.Empty(await AnalyzeAsync(Workflow(statements)));
 
@@ -247,6 +261,8 @@ public sealed class WorkflowAnalyzerTests
                 System.Data.Common.DbConnection sql, IKvStore store, IFunctionInvoker invoker)
             {
                 private static int s_runs;
+                private static readonly List<string> Seen = [];
+                private static int Limit { get; set; }
                 private readonly Random _random = new();
                 private readonly Stopwatch _uptime = Stopwatch.StartNew();
                 private readonly TaskCompletionSource _ready = new();

@@ -47,6 +47,83 @@ public static class WorkflowMistakes
                 "'ids'"
             },
             { "WVL029", "_ = flow.Step(id, Pay);", "flow.Step(id, Pay)", "await it" },
+            {
+                "WVL028",
+                "var all = new List<int>(); await flow.Step(id, async () => all.Add(1));",
+                "all.Add(1)",
+                "'all'"
+            },
+            { "WVL029", "var task = flow.Step(id, Pay);", "flow.Step(id, Pay)", "await it" },
+            { "WVL029", "_ = Flows.Notify(flow, id);", "Flows.Notify(flow, id)", "await it" },
+            {
+                "WVL029",
+                "ids.ToList().ForEach(async one => await flow.Step(one, Pay));",
+                "flow.Step(one, Pay)",
+                "await it"
+            },
+            { "WVL030", "_ = Limit;", "Limit", "flow.Step" },
+            { "WVL030", "Seen.Add(id);", "Seen.Add(id)", "'Seen'" },
+            {
+                "WVL031",
+                "var all = new List<Task> { flow.WaitForEvent(id) }; await Task.WhenAny(all);",
+                "flow.WaitForEvent(id)",
+                "flow.Race"
+            },
+            {
+                "WVL031",
+                "var e = flow.WaitForEvent(id); await flow.Race(() => e, () => flow.Sleep(day));",
+                "flow.WaitForEvent(id)",
+                "flow.Race"
+            },
+            {
+                "WVL026",
+                "await flow.Race(() => http.GetAsync(id), () => flow.Sleep(day));",
+                "http.GetAsync(id)",
+                "flow.Step"
+            },
+            { "WVL023", "_ = id.GetHashCode();", "id.GetHashCode()", "SHA256" },
+            {
+                "WVL024",
+                "var g = new SemaphoreSlim(1); await g.WaitAsync().ConfigureAwait(false);",
+                "g.WaitAsync().ConfigureAwait(false)",
+                "remove it"
+            },
+            {
+                "WVL032",
+                "foreach (var one in ids) try { await flow.Step(one, Pay); } catch (Exception) { }",
+                "catch",
+                "StepFailedException"
+            },
+            {
+                "WVL032",
+                "try { await flow.Sleep(day); } catch { } await flow.Call(id);",
+                "catch",
+                "StepFailedException"
+            },
+            {
+                "WVL032",
+                "var t = Flows.Notify(flow, id); if (await Task.WhenAny(t, t) == t) await flow.Call(id);",
+                "Task.WhenAny(t, t)",
+                "flow.Race"
+            },
+            {
+                "WVL033",
+                "List<Task> l = []; for (var i = 0; i < 3; i++) l.Add(flow.Step(id, async () => i));",
+                "i",
+                "copy the variable"
+            },
+            {
+                "WVL034",
+                "await flow.Race(async () => { try { } finally { await flow.Call(id); } });",
+                "flow.Call(id)",
+                "OnFailure"
+            },
+            {
+                "WVL034",
+                "try { await flow.Step(id, Pay); } finally { await flow.Call(id); }",
+                "flow.Call(id)",
+                "OnFailure"
+            },
             { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
             {
                 "WVL031",

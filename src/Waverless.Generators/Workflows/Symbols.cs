@@ -90,6 +90,41 @@ internal static class Symbols
         }
     }
 
+    /// <summary>Returns the body of the function that contains an operation.</summary>
+    public static IOperation Body(this IOperation operation) =>
+        operation.Ancestors().LastOrDefault() ?? operation;
+
+    /// <summary>Returns the call that gets the lambda around an operation. Null if there is none.</summary>
+    public static IInvocationOperation? ReceiverOfLambda(this IOperation operation) =>
+        (operation.Body().Parent as IAnonymousFunctionOperation)
+            ?.Ancestors()
+            .OfType<IInvocationOperation>()
+            .FirstOrDefault();
+
+    /// <summary>Returns the uses of the variable that a value initializes. Null if there is none.</summary>
+    public static IEnumerable<IOperation>? UsesOfVariable(this IOperation value) =>
+        value.Ancestors().FirstOrDefault(one => one is not IConversionOperation)
+            is IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declared }
+            ? value.Body().UsesOf(declared.Symbol)
+            : null;
+
+    public static IEnumerable<IOperation> UsesOf(this IOperation code, ILocalSymbol variable) =>
+        code.Descendants()
+            .OfType<ILocalReferenceOperation>()
+            .Where(use => SymbolEqualityComparer.Default.Equals(use.Local, variable));
+
+    /// <summary>Returns whether an operation calls one of the named methods of the context.</summary>
+    public static bool CallsContext(this IOperation? operation, params string[] methods) =>
+        operation is IInvocationOperation { TargetMethod: var method }
+        && methods.Contains(method.Name)
+        && method.ContainingType.IsContext();
+
+    /// <summary>Returns whether an operation calls an asynchronous method with the context.</summary>
+    public static bool PassesContext(this IOperation operation) =>
+        operation is IInvocationOperation call
+        && call.TargetMethod.ContextParameter() is not null
+        && call.Type.IsAwaitable();
+
     /// <summary>
     /// Returns the operations of a body in source order. Omits the bodies of nested functions, and the
     /// arguments of <c>nameof</c>.

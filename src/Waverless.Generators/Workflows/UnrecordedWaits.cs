@@ -44,11 +44,15 @@ internal static class UnrecordedWaits
             or $"System.Threading.CancellationTokenSource.{MemberUse.New}"
             or "System.Threading.CancellationTokenSource.CancelAfter"
                 when use.Parameters.Any(IsTimeout) =>
-                $"for a timeout, use 'await Task.WhenAny(task, {flow}.Sleep(time))'",
+                $"for a timeout, use '{flow}.Race' or 'Task.WhenAny' with '{flow}.Sleep(time)'",
             "System.Threading.SemaphoreSlim.WaitAsync" when use.Parameters.Any() =>
                 "call it without a token",
             "System.Threading.CancellationTokenSource.CancelAsync" => "use 'Cancel'",
             $"{Task}.WhenEach" => "use 'Task.WhenAny' in a loop",
+            $"{Task}.ConfigureAwait"
+                when use.Arguments is [{ Value.ConstantValue.Value: false }]
+                    && MemberUse.Of(use.Receiver)?.Type == "System.Threading.SemaphoreSlim" =>
+                "remove it",
             $"{Task}.ConfigureAwait" when LeavesWorkflow(use) =>
                 "remove it, or add it to each await in the called method",
             _ => null,

@@ -53,6 +53,8 @@ internal static class UnrepeatableValues
         (use.Type, use.Member.Name) switch
         {
             ("System.Guid", "NewGuid" or "CreateVersion7") => $"use '{flow}.NewGuid()'",
+            ("System.String", "GetHashCode") or ("System.HashCode", "Combine" or "ToHashCode") =>
+                "use a hash that is the same in each process, such as SHA256",
             ("System.Random", MemberUse.New) when use.Arguments.Count > 0 => null,
             ("System.Random", var name)
                 when name is MemberUse.New or "Shared" || code.IsShared(use.Receiver) =>

@@ -21,7 +21,10 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.StepAssigns,
             Rules.StepNotAwaited,
             Rules.WorkflowStatic,
-            Rules.WaitInWhenAny
+            Rules.WaitInWhenAny,
+            Rules.HiddenCancellation,
+            Rules.LoopVariableInStep,
+            Rules.SkippedCleanup
         );
 
     public override void Initialize(AnalysisContext context)
@@ -84,6 +87,8 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? UnrecordedWaits.Check(operation, flow, code)
                     ?? UnrecordedEffects.Check(operation, flow, code)
                     ?? LostState.Check(operation, flow)
+                    ?? LostSteps.Check(operation, flow)
+                    ?? HiddenCancellations.Check(operation, flow, code)
             );
         }
 

@@ -205,6 +205,8 @@ internal sealed class WorkflowCode
                         or ICoalesceOperation
                         or ISwitchExpressionArmOperation
                         or ISwitchExpressionOperation
+                        or IArrayInitializerOperation { IsImplicit: true }
+                        or IArrayCreationOperation { IsImplicit: true }
                     )
             );
         if (
