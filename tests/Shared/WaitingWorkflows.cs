@@ -69,6 +69,7 @@ internal sealed class WaitingWorkflows
         Func<IServiceProvider, Task>? meanwhile = null
     )
     {
+        NodeLog.Expect(LogId.StepRetried, LogId.WorkflowStuck);
         await RunAsync(Stage.Begin, store, flows => flows.BeginAsync());
         await RunAsync(
             Stage.Change,

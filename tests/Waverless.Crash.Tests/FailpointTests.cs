@@ -10,7 +10,7 @@ namespace Waverless.Crash;
 /// a few places), WAVERLESS_FAILPOINT_PLACES a comma-separated list of places, WAVERLESS_KILLS the
 /// number of random kills, and WAVERLESS_CRASH_SEED the random seed.
 /// </summary>
-[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
+[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed)]
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;

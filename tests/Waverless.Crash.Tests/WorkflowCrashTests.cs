@@ -26,6 +26,7 @@ public sealed class WorkflowCrashTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [FullRunFact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_step_whose_result_was_not_recorded_runs_again_and_no_other()
     {
         // After a restart, the interrupted step passes the failpoint, and the next step is killed.
@@ -36,6 +37,7 @@ public sealed class WorkflowCrashTests : IDisposable
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_step_whose_result_was_recorded_does_not_run_again()
     {
         var kills = await RunAsync(_ => "StepRecorded:1");

@@ -138,7 +138,7 @@ public sealed class WorkflowCallTests : IDisposable
     [Theory]
     [InlineData("faults/fail")]
     [InlineData("tested/fail")]
-    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionOutput, LogId.WorkflowFailed)]
     public async Task A_failure_runs_the_compensations_in_both_kinds(string function)
     {
         await using var node = await StartAsync(flow =>

@@ -40,9 +40,9 @@ public static class FunctionContextWorkflowExtensions
         var id = options?.Id ?? host.Records.NewKey();
         var json = JsonCodec.WritePayload(input, type);
         var start =
-            options?.RestartIfEnded == true
-                ? WorkflowMessage.Restart
-                : new(WorkflowInputKind.Start);
+            options?.RestartIfEnded == true ? WorkflowMessage.Restart
+            : options?.Delay > TimeSpan.Zero ? WorkflowMessage.AnnouncedStart
+            : new(WorkflowInputKind.Start);
         return StartAsync(
             context,
             WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default)

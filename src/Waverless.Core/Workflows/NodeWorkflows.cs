@@ -54,6 +54,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var message = WorkflowMessage.Start(function, id, input.ToArray(), options.Delay);
         var key = WorkflowRecords.KeyOf(address.Function, id);
         var commit = new Commit();
+        var createdAt = commits.Jobs.Now;
         if (
             options.RestartIfEnded
             && await ReaderOf(address, id).ReadRecordsAsync(key, ct) is [var entry]
@@ -61,12 +62,19 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         )
         {
             commit.RequireRevision(key, entry.Number, KeyArea.System);
-            commit.Put(key, WorkflowJson.Write(ended.Restarted(commits.Jobs.Now)), KeyArea.System);
+            var restarted = ended.Restarted(createdAt);
+            createdAt = restarted.CreatedAt;
+            commit.Put(key, WorkflowJson.Write(restarted), KeyArea.System);
         }
         else
         {
             commit.RequireAbsent(key, KeyArea.System);
-            WorkflowRecords.PutStarting(commit, address, id, commits.Jobs.Now);
+            WorkflowRecords.PutStarting(commit, address, id, createdAt);
+        }
+
+        if (options.Delay > TimeSpan.Zero)
+        {
+            message = message with { Request = WorkflowMessage.StartOf(createdAt).Encode() };
         }
 
         var result = await CommitAsync(message, commit, ct);

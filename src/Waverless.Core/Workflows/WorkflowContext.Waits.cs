@@ -113,7 +113,7 @@ public sealed partial class WorkflowContext
                 tasks.Add(Turn.Run.InBranch(branch, sources[^1].Token));
             }
 
-            winner = tasks.IndexOf(await ContinueInline(Task.WhenAny(tasks)));
+            winner = tasks.IndexOf(await ContinueInline(WorkflowRun.FirstOf(tasks)));
         }
         finally
         {

@@ -61,7 +61,7 @@ public sealed partial class WorkflowContext
     /// The token is cancelled only after the running steps and calls have ended. A
     /// workflow whose code no longer matches its history is cancelled without this wait.
     /// </remarks>
-    public CancellationToken CancellationToken => Turn.Run.Cancellation;
+    public CancellationToken CancellationToken => Turn.Run.ReadToken();
 
     /// <summary>Services of the host. Each attempt of a step has a scope of its own.</summary>
     /// <remarks>

@@ -43,6 +43,7 @@ public sealed class WorkflowViewTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Sensitive_values_are_hidden_in_errors()
     {
         await using var node = await WebNode.StartAsync(w =>

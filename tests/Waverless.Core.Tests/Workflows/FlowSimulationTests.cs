@@ -13,7 +13,7 @@ public sealed class FlowSimulationTests
     private const int StepsAtOnce = 2;
 
     [Fact]
-    [ExpectsLog(Faults.Store)]
+    [ExpectsLog(Faults.Store, LogId.WorkflowFailed)]
     public void Crashes_change_neither_results_nor_effects()
     {
         var expected = Run(seed: 0, crashes: 0).Text;

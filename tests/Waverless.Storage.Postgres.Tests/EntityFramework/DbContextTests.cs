@@ -110,7 +110,7 @@ public sealed class DbContextTests : IAsyncDisposable
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventFailed)]
+    [ExpectsLog(LogId.EventFailed, LogId.StepRetried)]
     public async Task Each_attempt_of_a_workflow_step_has_its_own_transaction()
     {
         var attempts = 0;

@@ -23,6 +23,7 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.StepRetried)]
     public async Task Rows_of_a_step_are_stored_before_the_next_step_and_those_of_failed_attempts_never()
     {
         var attempts = 0;
@@ -94,6 +95,7 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Code_outside_of_steps_gets_no_transaction()
     {
         var workflow = await RunAsync(flow =>

@@ -16,6 +16,12 @@ internal sealed class OpenStep(HistoryItem item)
 
     public long Number => item.Step;
 
+    /// <summary>End of the wait in Unix milliseconds. The maximum value if it has no timeout.</summary>
+    public long DueMs => item.DueMs == 0 ? long.MaxValue : item.DueMs;
+
+    /// <summary>Whether the step is a pause or a wait for an event.</summary>
+    public bool IsWait => item.Kind is HistoryKind.Sleep or HistoryKind.Wait;
+
     /// <summary>
     /// Completes when the step has ended. The result is null if the step's delay or timeout elapsed.
     /// </summary>
@@ -85,10 +91,11 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>
     /// Ends the step, so that the code that awaits it gets an <see cref="OperationCanceledException"/>.
     /// </summary>
-    public void Cancel() => _ended.TrySetException(new OperationCanceledException(CancelledText));
-
-    /// <summary>Ends the step because the workflow's code has cancelled its token.</summary>
-    public void Cancel(CancellationToken token) => _ended.TrySetCanceled(token);
+    /// <param name="token">Token of the step's branch. If it is not cancelled, the workflow is.</param>
+    public void Cancel(CancellationToken token) =>
+        _ = token.IsCancellationRequested
+            ? _ended.TrySetCanceled(token)
+            : _ended.TrySetException(new OperationCanceledException(CancelledText));
 
     public override string ToString()
     {

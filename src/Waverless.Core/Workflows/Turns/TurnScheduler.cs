@@ -12,6 +12,7 @@ internal sealed class TurnScheduler : SynchronizationContext
     private static TurnScheduler? t_current;
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
+    private bool _isCancelling;
 
     /// <summary>
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
@@ -21,6 +22,12 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     /// <summary>Whether the calling code belongs to the workflow.</summary>
     public bool IsCurrent => t_current == this;
+
+    /// <summary>
+    /// Whether the running continuation belongs to <see cref="RunCancellation"/>, and no exception has been
+    /// thrown in it. Such code is not cleaning up: a semaphore or <c>Task.WhenAny</c> has resumed it.
+    /// </summary>
+    public bool HasMissedCancellation { get; private set; }
 
     public override void Post(SendOrPostCallback d, object? state)
     {
@@ -51,6 +58,31 @@ internal sealed class TurnScheduler : SynchronizationContext
         }
     }
 
+    /// <summary>Runs the code that cancels the pending steps, and the continuations of that code.</summary>
+    public void RunCancellation(Action cancel)
+    {
+        void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
+        {
+            if (IsCurrent)
+            {
+                HasMissedCancellation = false;
+            }
+        }
+
+        // A task does not show whether its exception was awaited.
+        AppDomain.CurrentDomain.FirstChanceException += OnThrown;
+        _isCancelling = true;
+        try
+        {
+            Run(cancel);
+        }
+        finally
+        {
+            _isCancelling = HasMissedCancellation = false;
+            AppDomain.CurrentDomain.FirstChanceException -= OnThrown;
+        }
+    }
+
     private void RunInline(Action code)
     {
         var (outer, around) = (t_current, Current);
@@ -62,6 +94,7 @@ internal sealed class TurnScheduler : SynchronizationContext
             while (Take() is { } next)
             {
                 SetSynchronizationContext(this);
+                HasMissedCancellation = _isCancelling;
                 next.Callback(next.State);
             }
         }

@@ -11,6 +11,14 @@ internal static class WorkflowMessage
     /// <summary>A start that replaces a workflow that has ended.</summary>
     public static WorkflowInput Restart { get; } = new(WorkflowInputKind.Start, Name: "again");
 
+    /// <summary>A delayed start whose status is created by another message of the same commit.</summary>
+    public static WorkflowInput AnnouncedStart { get; } =
+        new(WorkflowInputKind.Start, Name: "announced");
+
+    /// <summary>Returns a delayed start that applies only to the status with a creation time.</summary>
+    public static WorkflowInput StartOf(DateTimeOffset createdAt) =>
+        new(WorkflowInputKind.Start, createdAt.ToUnixTimeMilliseconds());
+
     /// <summary>Creates the message that starts a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
     public static Message Start(

@@ -6,12 +6,25 @@ namespace Waverless.Workflows;
 /// </content>
 internal sealed partial class WorkflowRun
 {
+    /// <summary>Number of steps that cancelled branches can begin between two history items.</summary>
+    private const int SkippedMax = WorkflowLimits.StepsMax;
+
     private const string ForeignTokenMessage =
         "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
         + "workflow's own code cancels.";
 
+    private static readonly Comparer<OpenStep> ByDueTime = Comparer<OpenStep>.Create(
+        (one, other) => (one.DueMs, one.Number).CompareTo((other.DueMs, other.Number))
+    );
+
     // Token of the branch that the calling code belongs to.
     private readonly AsyncLocal<CancellationToken> _branch = new();
+
+    private readonly SortedSet<OpenStep> _waits = new(ByDueTime);
+    private (int Position, int Count) _skipped;
+
+    /// <summary>The open pause or wait that is due first. Waits without a timeout come last.</summary>
+    public OpenStep? NextWait => _waits.Min;
 
     /// <summary>Steps that have ended since the caller last cleared this list.</summary>
     public List<OpenStep> Closed { get; } = [];
@@ -33,6 +46,38 @@ internal sealed partial class WorkflowRun
         {
             _branch.Value = outer;
         }
+    }
+
+    /// <summary>Like <c>Task.WhenAny</c>, but resumes the caller as the end of a step does.</summary>
+    /// <remarks>
+    /// An asynchronous method ends inside the workflow's synchronization context. From there,
+    /// <c>ConfigureAwait(false)</c> would continue on the thread pool.
+    /// </remarks>
+    public static Task<Task> FirstOf(List<Task> branches)
+    {
+        var first = new TaskCompletionSource<Task>();
+        _ = Task.WhenAny(branches)
+            .ContinueWith(
+                ended => Continue(() => first.SetFromTask(ended)),
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
+        return first.Task;
+    }
+
+    /// <summary>Returns a cancelled step for a branch that has lost or was cancelled.</summary>
+    private OpenStep Skip(HistoryKind kind, CancellationToken token)
+    {
+        // A loop that catches every exception would never end, so its step finally stays pending.
+        var skipped = new OpenStep(new HistoryItem(kind, 0, 0));
+        _skipped = (_position, _skipped.Position == _position ? _skipped.Count + 1 : 1);
+        if (_skipped.Count <= SkippedMax)
+        {
+            skipped.Cancel(token);
+        }
+
+        return skipped;
     }
 
     private void DropOnCancellation(OpenStep step, CancellationToken token)
@@ -61,6 +106,7 @@ internal sealed partial class WorkflowRun
     {
         _open.Remove(step.Number);
         _ready.Remove(step.Number);
+        _waits.Remove(step);
         step.Registration.Unregister();
         Closed.Add(step);
     }

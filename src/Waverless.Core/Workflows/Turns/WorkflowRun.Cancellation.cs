@@ -17,6 +17,7 @@ internal sealed partial class WorkflowRun
     private readonly CancellationTokenSource _cancellation = new();
     private bool _isCancelRequested;
     private bool _isAbandoned;
+    private bool _readsToken;
 
     // Cancelled steps whose exceptions are still pending. The exceptions are delayed while the
     // workflow waits for running function calls. Null if no cancellation is pending.
@@ -32,6 +33,27 @@ internal sealed partial class WorkflowRun
 
     /// <summary>Whether a cancellation waits for running steps and calls.</summary>
     public bool IsCancelling => _stopped is not null;
+
+    /// <summary>
+    /// Whether the calling code continues as if the workflow had not been cancelled. Code that reads the
+    /// token decides for itself, and histories of earlier releases contain the steps that followed.
+    /// </summary>
+    private bool HasMissedCancellation =>
+        _scheduler.HasMissedCancellation
+        && !_readsToken
+        && !Serializer.IsPlain
+        && _compensationCause is null;
+
+    /// <summary>Returns <see cref="Cancellation"/> to the workflow's code or to a step.</summary>
+    public CancellationToken ReadToken()
+    {
+        if (IsCurrent)
+        {
+            _readsToken = true;
+        }
+
+        return Cancellation;
+    }
 
     /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
     /// <param name="running">Numbers of the steps whose code was running, separated by commas.</param>
@@ -88,7 +110,7 @@ internal sealed partial class WorkflowRun
         _cancellation.Cancel();
         foreach (var step in steps)
         {
-            Continue(step.Cancel);
+            Continue(() => step.Cancel(CancellationToken.None));
         }
     }
 

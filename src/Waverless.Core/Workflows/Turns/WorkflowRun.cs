@@ -123,6 +123,9 @@ internal sealed partial class WorkflowRun(
     /// <summary>Returns whether a step has begun and not ended.</summary>
     public bool IsOpen(long step) => _open.ContainsKey(step);
 
+    /// <summary>Returns a step that has begun and not ended. Null if there is none.</summary>
+    public OpenStep? FindOpen(long step) => _open.GetValueOrDefault(step);
+
     /// <summary>Removes and returns the next step that is ready to run. Null if there is none.</summary>
     public OpenStep? TakeReadyStep()
     {
@@ -154,7 +157,7 @@ internal sealed partial class WorkflowRun(
             _scheduler.Run(() => Receive(item));
             if (_stopped is not null && _open.Count == 0 && !HasEnded)
             {
-                _scheduler.Run(Cancel);
+                _scheduler.RunCancellation(Cancel);
             }
 
             if (_scheduler.WasResumedExternally)
@@ -205,13 +208,11 @@ internal sealed partial class WorkflowRun(
 
         var token = _branch.Value;
         if (
-            token.IsCancellationRequested
+            (token.IsCancellationRequested || HasMissedCancellation)
             && kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
         )
         {
-            var skipped = new OpenStep(new HistoryItem(kind, 0, 0));
-            skipped.Cancel(token);
-            return skipped;
+            return Skip(kind, token);
         }
 
         if (_stopped is not null && IsStopped(kind))
@@ -256,6 +257,10 @@ internal sealed partial class WorkflowRun(
             if (kind == HistoryKind.Step)
             {
                 _ready.Add(step.Number, step);
+            }
+            else if (step.IsWait)
+            {
+                _waits.Add(step);
             }
         }
 

@@ -18,7 +18,10 @@ internal sealed class WorkflowServices(WorkflowContext flow) : IKeyedServiceProv
 /// <summary>Tells which services of the host are singletons, and therefore outlive a scope.</summary>
 internal sealed class SingletonTypes
 {
-    private readonly Dictionary<Type, ServiceLifetime> _lifetimes = [];
+    private readonly Dictionary<Type, ServiceLifetime> _lifetimes = new()
+    {
+        [typeof(IServiceScopeFactory)] = ServiceLifetime.Singleton,
+    };
 
     public SingletonTypes(IServiceCollection services)
     {

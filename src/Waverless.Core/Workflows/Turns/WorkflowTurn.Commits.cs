@@ -68,7 +68,8 @@ internal sealed partial class WorkflowTurn
     /// Adds the new history items and their effects to the next commit. Returns false if not all
     /// items fit into that commit.
     /// </summary>
-    private bool Save()
+    /// <param name="cause">Recorded cause of the items. Null for this turn's message.</param>
+    private bool Save(string? cause = null)
     {
         for (var first = _saved; _saved < _history.Count; _saved++)
         {
@@ -106,7 +107,7 @@ internal sealed partial class WorkflowTurn
                 _completed.Add(message);
             }
 
-            _records.Append(message?.Id.ToString() ?? _cause, item);
+            _records.Append(message?.Id.ToString() ?? cause ?? _cause, item);
         }
 
         _mustSave = _saved < _history.Count;

@@ -88,11 +88,17 @@ internal sealed partial class WorkflowTurn
     /// Cancels or terminates each child workflow. A child may receive the message twice if the node stops
     /// during this method.
     /// </summary>
-    private async ValueTask SignalChildrenAsync(WorkflowInputKind kind, ReadOnlyMemory<byte> reason)
+    private async ValueTask SignalChildrenAsync(
+        WorkflowInputKind kind,
+        ReadOnlyMemory<byte> reason,
+        long firstStep = 0
+    )
     {
         var ended = _history.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
         foreach (
-            var call in _history.Where(call => call.Child is not null && !ended.Contains(call.Step))
+            var call in _history.Where(call =>
+                call.Child is not null && call.Step >= firstStep && !ended.Contains(call.Step)
+            )
         )
         {
             SignalChild(call, kind, reason);

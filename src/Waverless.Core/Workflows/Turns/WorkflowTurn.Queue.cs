@@ -29,13 +29,15 @@ internal sealed partial class WorkflowTurn
 
     private async ValueTask TakeMessagesAsync()
     {
-        if (!_hasMessages || _host.Source is not var (lane, running))
+        // A message can arrive on another thread at any time. Clearing the flag must not lose it.
+        if (
+            !Interlocked.Exchange(ref _hasMessages, false)
+            || _host.Source is not var (lane, running)
+        )
         {
-            _hasMessages = false;
             return;
         }
 
-        _hasMessages = false;
         foreach (var waiting in lane.Watch(running, OnMessage))
         {
             if (

@@ -14,6 +14,9 @@ internal sealed partial class WorkflowTurn
     private readonly SortedDictionary<long, Attempt> _running = [];
     private TaskCompletionSource? _signal;
 
+    // Completes when the steps that began together on another thread have reached their first await.
+    private Task _lastStart = Task.CompletedTask;
+
     // Whether a step that was started without waiting holds a database connection.
     private bool _holdsConnection;
 
@@ -150,6 +153,7 @@ internal sealed partial class WorkflowTurn
 
     private void StartSteps()
     {
+        _lastStart = Task.CompletedTask;
         while (_run.TakeReadyStep() is { } step)
         {
             var attempt = new Attempt(context.InterruptToken);
@@ -232,20 +236,36 @@ internal sealed partial class WorkflowTurn
             );
         }
 
-        var running = TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
-        if (step.Timeout is { } timeout)
+        Task<byte[]> Start() => TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
+
+        // Code that blocks its thread must not keep this turn from receiving a timeout or an event.
+        Task<Task<byte[]>> StartAfter(Task earlier) =>
+            earlier.ContinueWith(_ => Start(), TaskScheduler.Current);
+
+        if (step.Timeout is not { } timeout)
         {
-            using var ended = new CancellationTokenSource();
-            await Task.WhenAny(running, Task.Delay(timeout, _host.Time, ended.Token));
-            ended.Cancel();
-            if (!running.IsCompleted)
+            if (_run.NextWait is null)
             {
-                attempt.Cancel();
-                throw new InvocationRefusedException(
-                    InvocationStatus.TimedOut,
-                    $"The step '{step.Item.Name}' did not end within {timeout}."
-                );
+                return await Start();
             }
+
+            var starting = StartAfter(_lastStart);
+            _lastStart = starting;
+            return await await starting;
+        }
+
+        using var ended = new CancellationTokenSource();
+        var expired = Task.Delay(timeout, _host.Time, ended.Token);
+        var running = StartAfter(Task.CompletedTask).Unwrap();
+        await Task.WhenAny(running, expired);
+        ended.Cancel();
+        if (!running.IsCompleted)
+        {
+            attempt.Cancel();
+            throw new InvocationRefusedException(
+                InvocationStatus.TimedOut,
+                $"The step '{step.Item.Name}' did not end within {timeout}."
+            );
         }
 
         return await running;

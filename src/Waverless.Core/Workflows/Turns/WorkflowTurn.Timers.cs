@@ -14,6 +14,9 @@ internal sealed partial class WorkflowTurn
     /// <summary>Shortest retention of an ended workflow. Its id cannot be used again earlier.</summary>
     private const int RetentionMsMin = 60_000;
 
+    /// <summary>Delay of a timer above which its order with other messages is restored.</summary>
+    private const int LateMsMax = 250;
+
     // Pauses and waits that have ended in this turn, with their due times.
     private readonly List<(long Step, long DueMs)> _endedPauses = [];
 
@@ -29,6 +32,48 @@ internal sealed partial class WorkflowTurn
         timer.Name.Length > 0
             ? timer.Name != Birth
             : record.CreatedMs <= _status.CreatedAt.ToUnixTimeMilliseconds() - RetentionMsMin;
+
+    /// <summary>
+    /// Returns whether a message is a late timer, which must go to the end of the queue. Messages are ordered
+    /// by their commits, so the timer is ahead of the messages that arrived before it was due.
+    /// </summary>
+    private bool MayOvertake(WorkflowInput message, EventRecord record) =>
+        message.Kind == WorkflowInputKind.Timer
+        && _run.FindOpen(message.Step) is { IsWait: true } wait
+        && record.CreatedMs < wait.DueMs
+        && wait.DueMs < NowMs - LateMsMax;
+
+    /// <summary>Ends the waits that were due before this turn's message was sent, in order.</summary>
+    private async ValueTask EndOverdueWaitsAsync()
+    {
+        if (
+            _records.Waiting.Count > 0
+            || input.Kind
+                is not (
+                    WorkflowInputKind.Event
+                    or WorkflowInputKind.Result
+                    or WorkflowInputKind.Failure
+                    or WorkflowInputKind.Timer
+                )
+        )
+        {
+            return;
+        }
+
+        var beforeMs = Math.Min(_call.Event!.CreatedMs, NowMs) - LateMsMax;
+        while (!IsEnding && _run.NextWait is { } wait && wait.DueMs < beforeMs)
+        {
+            Add(new HistoryItem(HistoryKind.Fired, wait.Number, NowMs));
+
+            // With the message as their cause, these items would mark the message as received.
+            while (!Save($"due-{wait.Number}"))
+            {
+                await CheckpointAsync();
+            }
+
+            _mustSave = true;
+        }
+    }
 
     /// <summary>
     /// Sends the workflow a delayed message that arrives when a pause, a timeout or a retry delay has

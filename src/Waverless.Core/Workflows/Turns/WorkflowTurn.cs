@@ -146,6 +146,15 @@ internal sealed partial class WorkflowTurn(
             return await CommitAsync(null);
         }
 
+        if (input.Kind == WorkflowInputKind.Rewind && !_records.HasRecorded(_cause))
+        {
+            await SignalChildrenAsync(
+                WorkflowInputKind.Terminate,
+                "The parent workflow was retried."u8.ToArray(),
+                firstStep: input.Step
+            );
+        }
+
         if (!Receive(out var inputs))
         {
             return await CommitAsync(loaded);
@@ -163,6 +172,13 @@ internal sealed partial class WorkflowTurn(
             return await CommitAsync(null);
         }
 
+        if (MayOvertake(input, _call.Event!))
+        {
+            SendSelf(input, TimeSpan.Zero);
+            return await CommitAsync(loaded);
+        }
+
+        await EndOverdueWaitsAsync();
         _records.RemoveWaiting();
         foreach (var item in inputs)
         {
@@ -189,13 +205,33 @@ internal sealed partial class WorkflowTurn(
     private bool CanAffect(Workflow? status) =>
         input.Kind switch
         {
-            WorkflowInputKind.Start => true,
+            WorkflowInputKind.Start => !IsOutdatedStart(status),
             WorkflowInputKind.Announce => status is null,
             WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
             WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
                 status is not null,
             _ => status is { HasEnded: false },
         };
+
+    /// <summary>
+    /// Returns whether a delayed start belongs to a workflow that was ended during the delay, and whose
+    /// status has expired or was replaced.
+    /// </summary>
+    private bool IsOutdatedStart(Workflow? status)
+    {
+        var (createdMs, sentMs) = (
+            status?.CreatedAt.ToUnixTimeMilliseconds(),
+            _call.Event!.CreatedMs
+        );
+        if (input != WorkflowMessage.AnnouncedStart)
+        {
+            return input.Step != 0 && input.Step != createdMs;
+        }
+
+        return status is null
+            ? NowMs - sentMs > _host.Records.Retention.TotalMilliseconds
+            : createdMs > sentMs;
+    }
 
     /// <summary>
     /// Loads the workflow's history into this turn, from the cache or from the store. Returns the

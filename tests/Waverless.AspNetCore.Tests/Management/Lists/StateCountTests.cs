@@ -18,6 +18,7 @@ public sealed class StateCountTests
     private volatile string _firstStep = "one";
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]
     public async Task Failed_and_stuck_workflows_are_counted_and_shown_in_the_overview_and_in_doctor()
     {
         await using var node = await StartAsync();
