@@ -72,6 +72,30 @@ public sealed class WorkflowRaceTests
     }
 
     [Fact]
+    public async Task A_punctual_timer_does_not_overtake_a_waiting_cancellation()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+            {
+                await context.Sleep(Hour);
+                return "charged";
+            }
+        );
+        var id = await flow.BeginAsync();
+
+        await WhilePausedAsync(
+            flow,
+            async () =>
+            {
+                await flow.Workflows.CancelAsync(FlowHost.Function, id);
+                await flow.AdvanceAsync(Hour);
+            }
+        );
+
+        Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync(id)).State);
+    }
+
+    [Fact]
     public async Task After_a_backlog_the_shorter_pause_wins()
     {
         await using var flow = await FlowHost.StartAsync(

@@ -68,6 +68,9 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// <summary>Number of ordering keys with events that were left on disk to save memory.</summary>
     public int SpilledKeyCount => _spilled.Count;
 
+    /// <summary>Whether events wait in memory or on disk.</summary>
+    public bool HasBacklog => Count > 0 || _frontier.IsSpilled || SpilledKeyCount > 0;
+
     /// <summary>Whether events wait on disk and this queue has room for them.</summary>
     public bool NeedsRead =>
         _spilled.HasPendingLoads

@@ -34,14 +34,15 @@ internal sealed partial class WorkflowTurn
             : record.CreatedMs <= _status.CreatedAt.ToUnixTimeMilliseconds() - RetentionMsMin;
 
     /// <summary>
-    /// Returns whether a message is a late timer, which must go to the end of the queue. Messages are ordered
+    /// Returns whether a message is a timer that must go to the end of the queue. Messages are ordered
     /// by their commits, so the timer is ahead of the messages that arrived before it was due.
     /// </summary>
     private bool MayOvertake(WorkflowInput message, EventRecord record) =>
         message.Kind == WorkflowInputKind.Timer
         && _run.FindOpen(message.Step) is { IsWait: true } wait
         && record.CreatedMs < wait.DueMs
-        && wait.DueMs < NowMs - LateMsMax;
+        && wait.DueMs <= NowMs
+        && (wait.DueMs < NowMs - LateMsMax || _host.Source?.Lane.HasBacklog == true);
 
     /// <summary>Ends the waits that were due before this turn's message was sent, in order.</summary>
     private async ValueTask EndOverdueWaitsAsync()
