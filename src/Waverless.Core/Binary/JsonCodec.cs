@@ -285,13 +285,18 @@ internal sealed class JsonCodec
     private string? FindLostMember<T>(T value, byte[] json)
     {
         byte[] restored;
+        var isRead = false;
         try
         {
-            restored = Serialize(Read<T>(json));
+            var copy = Read<T>(json);
+            isRead = true;
+            restored = Serialize(copy);
         }
-        catch (Exception failure) when (!_isStored && failure is not OutOfMemoryException)
+        catch (Exception failure)
+            when ((isRead || !_isStored) && failure is not OutOfMemoryException)
         {
             // A receiver of the same type gets this error. Other receivers can read the JSON.
+            // Writing the copy fails if a context lacks JsonElement for its members of type object.
             return null;
         }
 

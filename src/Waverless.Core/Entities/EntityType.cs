@@ -138,7 +138,9 @@ public sealed class EntityType<T>
 
     /// <summary>Returns whether an entry belongs to another type whose keys match the pattern.</summary>
     internal bool IsForeign(KvEntry entry) =>
-        KeyOwnership.CanBeForeign(Pattern, entry.Key.Span) && !IsEntity(entry);
+        KeyOwnership.CanBeForeign(Pattern, entry.Key.Span)
+        && EntityVersion.Of(entry.Value.Span) <= Version
+        && !IsEntity(entry);
 
     internal KvKey KeyOf(T entity) => _keyOf(entity).Key;
 

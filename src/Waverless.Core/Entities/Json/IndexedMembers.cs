@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Waverless.Entities.Json;
@@ -27,7 +28,7 @@ internal sealed class IndexedMembers
             }
             else
             {
-                _names.Add(Encoding.UTF8.GetBytes($"\"{property.Name}\":"));
+                _names.Add(Encoding.UTF8.GetBytes(property.Name));
                 HasConverted |= IsConverted(property);
             }
         }
@@ -42,15 +43,33 @@ internal sealed class IndexedMembers
     /// </summary>
     public bool AreFixedBy(ReadOnlySpan<byte> json)
     {
-        foreach (var name in _names)
+        if (_hasComputed || HasConverted)
         {
-            if (json.IndexOf(name) < 0)
-            {
-                return false;
-            }
+            return false;
         }
 
-        return !_hasComputed && !HasConverted;
+        var missing = _names.Count;
+        var reader = new Utf8JsonReader(
+            json,
+            new()
+            {
+                AllowTrailingCommas = true,
+                CommentHandling = JsonCommentHandling.Skip,
+                MaxDepth = int.MaxValue,
+            }
+        );
+        reader.Read();
+        while (missing > 0 && reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            foreach (var name in _names)
+            {
+                missing -= reader.ValueTextEquals(name) ? 1 : 0;
+            }
+
+            reader.Skip();
+        }
+
+        return missing == 0;
     }
 
     private static bool IsConverted(JsonPropertyInfo property) =>

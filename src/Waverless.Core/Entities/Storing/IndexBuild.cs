@@ -162,7 +162,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
             if (T.Entity.IsEntity(entry))
             {
                 bytes += entry.Value.Length * (1 + T.Entity.Indexes.Length);
-                Add(missing, entry);
+                await AddEntityAsync(state, missing, entry);
             }
         }
 
@@ -184,13 +184,17 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     private void SaveProgress(KvKey next) =>
         _batch.Set(T.Entity.BuildKey, (byte[])[Adding, .. next.Span]);
 
-    private void Add(List<EntityIndex<T>> missing, KvEntry entry)
+    private async ValueTask AddEntityAsync(
+        IndexState state,
+        List<EntityIndex<T>> missing,
+        KvEntry entry
+    )
     {
         _read++;
         _batch.RequireRevision(entry.Key, entry.Number);
         var entity = T.Entity.Decode(entry);
         var isCurrent = EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version;
-        if (isCurrent ? !HasChangingValues(entity, entry) : !_isConverting)
+        if (isCurrent ? !HasChangingValues(missing, entity, entry) : !_isConverting)
         {
             foreach (var index in missing)
             {
@@ -211,7 +215,16 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
         _converted++;
         var json = T.Entity.Encode(entity);
         Set(entry.Key, json, entry.DeadlineMs);
-        foreach (var key in T.Entity.IndexKeysOf(entity, entry.Key))
+        var after = T.Entity.IndexKeysOf(entity, entry.Key);
+        var before = isCurrent
+            ? await EntityWrite.FindEntriesAsync(store, state, entry, entity)
+            : [];
+        foreach (var key in before.Except(after))
+        {
+            _batch.Delete(key);
+        }
+
+        foreach (var key in after)
         {
             Set(key, json, entry.DeadlineMs);
         }
@@ -221,11 +234,10 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     /// Returns whether each read gives an entity other indexed values, as the initializer
     /// <c>Guid.NewGuid()</c> of a new property does. The build then stores the values.
     /// </summary>
-    private static bool HasChangingValues(T entity, KvEntry entry) =>
+    private static bool HasChangingValues(List<EntityIndex<T>> indexes, T entity, KvEntry entry) =>
         !T.Entity.Indexed.AreFixedBy(entry.Value.Span)
-        && !T
-            .Entity.IndexKeysOf(entity, entry.Key)
-            .SequenceEqual(T.Entity.IndexKeysOf(T.Entity.Decode(entry), entry.Key));
+        && T.Entity.Decode(entry) is var again
+        && indexes.Exists(index => index.KeyOf(entity, entry.Key) != index.KeyOf(again, entry.Key));
 
     private void Set(KvKey key, ReadOnlySpan<byte> value, long deadlineMs)
     {
