@@ -41,11 +41,16 @@ public static class FunctionContextWorkflowExtensions
         var json = JsonCodec.WritePayload(input, type);
         var start =
             options?.RestartIfEnded == true ? WorkflowMessage.Restart
-            : options?.Delay > TimeSpan.Zero ? WorkflowMessage.AnnouncedStart
+            : options?.Delay > TimeSpan.Zero
+                ? WorkflowMessage.StartOf(host.Records.Now) with
+                {
+                    Name = WorkflowMessage.Announced,
+                }
             : new(WorkflowInputKind.Start);
         return StartAsync(
             context,
-            WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default)
+            WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default),
+            createdMs: start.Step
         );
     }
 
@@ -138,7 +143,11 @@ public static class FunctionContextWorkflowExtensions
         );
     }
 
-    private static async ValueTask<string> StartAsync(FunctionContext context, Message message)
+    private static async ValueTask<string> StartAsync(
+        FunctionContext context,
+        Message message,
+        long createdMs
+    )
     {
         var id = message.Options.OrderingKey!;
         var batch = new KvBatch();
@@ -146,7 +155,7 @@ public static class FunctionContextWorkflowExtensions
         {
             // The workflow must accept events and cancellations during the delay, and needs a
             // status record to do so. Send an extra message that creates the record immediately.
-            var announce = new WorkflowInput(WorkflowInputKind.Announce);
+            var announce = new WorkflowInput(WorkflowInputKind.Announce, createdMs);
             batch.Add(
                 message with
                 {

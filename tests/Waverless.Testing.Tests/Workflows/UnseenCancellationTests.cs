@@ -52,7 +52,7 @@ public sealed class UnseenCancellationTests
         {
             context.OnFailure(() => Note(context, "undo"));
             await Task.WhenAny(context.WaitForEvent<int>("go"), context.Sleep(Hour));
-            await Note(context, "escalate");
+            await Task.WhenAll(context.Call("upper", "a"), Note(context, "escalate"));
         });
 
         Assert.Equal(WorkflowState.Cancelled, state);
@@ -78,6 +78,33 @@ public sealed class UnseenCancellationTests
         {
             await TryWaitAsync(context);
             await Note(context, "clean up");
+        });
+
+        Assert.Equal(["clean up"], _steps);
+    }
+
+    [Fact]
+    public async Task Cleanup_runs_after_it_has_waited_for_another_cancelled_branch()
+    {
+        await CancelAsync(async context =>
+        {
+            using var gate = new SemaphoreSlim(0);
+            async Task ReleaseAsync()
+            {
+                await Task.WhenAny(context.Sleep(Hour));
+                gate.Release();
+            }
+
+            var (pause, other) = (context.Sleep(Hour), ReleaseAsync());
+            try
+            {
+                await pause;
+            }
+            catch (OperationCanceledException)
+            {
+                await gate.WaitAsync();
+                await Task.WhenAll(other, Note(context, "clean up"));
+            }
         });
 
         Assert.Equal(["clean up"], _steps);

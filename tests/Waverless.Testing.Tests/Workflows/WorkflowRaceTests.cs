@@ -72,6 +72,57 @@ public sealed class WorkflowRaceTests
     }
 
     [Fact]
+    public async Task A_late_event_also_loses_if_it_is_received_during_a_step()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+            {
+                var decision = context.WaitForEvent<string>("decision", Hour);
+                await context.WaitForEvent("go");
+                await context.Step("work", () => Task.CompletedTask);
+                return await decision ?? "late";
+            }
+        );
+        var id = await flow.BeginAsync();
+
+        await WhilePausedAsync(
+            flow,
+            async () =>
+            {
+                await flow.RaiseAsync(id, "go");
+                await flow.AdvanceAsync(Hour * 2);
+                await flow.RaiseAsync(id, "decision", "yes");
+            }
+        );
+
+        Assert.Equal("\"late\"", await flow.ResultAsync(id));
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Store, LogId.DiskFull)]
+    public async Task A_step_after_a_pause_runs_once_while_its_commit_is_refused()
+    {
+        await using var flow = await FlowHost.StartAsync((_, _) => Task.FromResult(""));
+        var runs = 0;
+        flow.Code = async (context, _) =>
+        {
+            await context.Sleep(Hour);
+            await context.Step(
+                "pay",
+                () => Task.FromResult(flow.Host.Faults.IsDiskFull = ++runs == 1)
+            );
+            return "";
+        };
+        var id = await flow.BeginAsync();
+
+        await flow.AdvanceAsync(Hour + TimeSpan.FromSeconds(2));
+        flow.Host.Faults.IsDiskFull = false;
+        await flow.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Equal((WorkflowState.Succeeded, 1), ((await flow.FindAsync(id)).State, runs));
+    }
+
+    [Fact]
     public async Task A_punctual_timer_does_not_overtake_a_waiting_cancellation()
     {
         await using var flow = await FlowHost.StartAsync(

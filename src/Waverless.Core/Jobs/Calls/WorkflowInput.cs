@@ -50,7 +50,10 @@ internal enum WorkflowInputKind
 /// <see cref="EventRecord.Key"/>: the line <c>flow</c>, followed by one line per property.
 /// </summary>
 /// <param name="Kind">Purpose of the message.</param>
-/// <param name="Step">Number of the step that the message belongs to. 0 if there is none.</param>
+/// <param name="Step">
+/// Number of the step that the message belongs to. 0 if there is none. A delayed start and its announcement
+/// store the creation time of their workflow here, in Unix milliseconds.
+/// </param>
 /// <param name="Name">Name of the event. Empty if there is none.</param>
 /// <param name="Type">
 /// Extra data, or null if there is none. A response stores its media type, status and headers here. A

@@ -8,6 +8,9 @@ namespace Waverless.Workflows;
 /// </summary>
 internal sealed class TurnScheduler : SynchronizationContext
 {
+    // Marks the methods that have received the cancellation of a scheduler's workflow.
+    private static readonly AsyncLocal<TurnScheduler> CancelledBy = new();
+
     [ThreadStatic]
     private static TurnScheduler? t_current;
 
@@ -27,7 +30,11 @@ internal sealed class TurnScheduler : SynchronizationContext
     /// Whether the running continuation belongs to <see cref="RunCancellation"/>, and no exception has been
     /// thrown in it. Such code is not cleaning up: a semaphore or <c>Task.WhenAny</c> has resumed it.
     /// </summary>
-    public bool HasMissedCancellation { get; private set; }
+    public bool HasMissedCancellation
+    {
+        get => field && CancelledBy.Value != this;
+        private set;
+    }
 
     public override void Post(SendOrPostCallback d, object? state)
     {
@@ -63,8 +70,15 @@ internal sealed class TurnScheduler : SynchronizationContext
     {
         void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
         {
-            if (IsCurrent)
+            if (
+                IsCurrent
+                && thrown.Exception
+                    is OperationCanceledException
+                        or StepFailedException
+                        or AggregateException
+            )
             {
+                CancelledBy.Value = this;
                 HasMissedCancellation = false;
             }
         }

@@ -8,12 +8,11 @@ namespace Waverless.Workflows;
 /// <summary>Creates the messages that start and control workflows.</summary>
 internal static class WorkflowMessage
 {
+    /// <summary>Name of a delayed start whose status is created by another message.</summary>
+    public const string Announced = "announced";
+
     /// <summary>A start that replaces a workflow that has ended.</summary>
     public static WorkflowInput Restart { get; } = new(WorkflowInputKind.Start, Name: "again");
-
-    /// <summary>A delayed start whose status is created by another message of the same commit.</summary>
-    public static WorkflowInput AnnouncedStart { get; } =
-        new(WorkflowInputKind.Start, Name: "announced");
 
     /// <summary>Returns a delayed start that applies only to the status with a creation time.</summary>
     public static WorkflowInput StartOf(DateTimeOffset createdAt) =>

@@ -74,7 +74,8 @@ internal sealed partial class WorkflowRun
         _skipped = (_position, _skipped.Position == _position ? _skipped.Count + 1 : 1);
         if (_skipped.Count <= SkippedMax)
         {
-            skipped.Cancel(token);
+            // A separate continuation, so that only code that awaits the step receives its exception.
+            _scheduler.Post(_ => Continue(() => skipped.Cancel(token)), null);
         }
 
         return skipped;

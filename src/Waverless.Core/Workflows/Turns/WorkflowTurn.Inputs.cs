@@ -29,7 +29,9 @@ internal sealed partial class WorkflowTurn
         {
             Id = _id,
             Function = Address,
-            CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(_call.Event!.CreatedMs),
+            CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(
+                input.Step != 0 ? input.Step : _call.Event!.CreatedMs
+            ),
             Parent = Parent,
         };
     }

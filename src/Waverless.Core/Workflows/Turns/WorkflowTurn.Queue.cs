@@ -38,7 +38,11 @@ internal sealed partial class WorkflowTurn
             return;
         }
 
-        foreach (var waiting in lane.Watch(running, OnMessage))
+        // Timers come last, because their place in the queue is that of the commit that set them.
+        foreach (
+            var waiting in lane.Watch(running, OnMessage)
+                .OrderBy(one => one.State == EventState.Delayed)
+        )
         {
             if (
                 waiting.IsConsumed
@@ -48,6 +52,11 @@ internal sealed partial class WorkflowTurn
             )
             {
                 continue;
+            }
+
+            while (FindOverdue(message, waiting.Record) is { } fired)
+            {
+                await AcceptAsync(fired, null);
             }
 
             if (IsEnding || message.Kind == WorkflowInputKind.Rewind)

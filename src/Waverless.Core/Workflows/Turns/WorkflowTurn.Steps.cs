@@ -136,6 +136,7 @@ internal sealed partial class WorkflowTurn
         if (_running.Remove(step, out var attempt))
         {
             _holdsConnection = false;
+            attempt.IsAbandoned = true;
             attempt.Cancel();
             attempt.Dispose();
             _ = ReleaseLaterAsync(attempt.Ended!);
@@ -194,7 +195,7 @@ internal sealed partial class WorkflowTurn
                 await scope.ConnectAsync(attempt.Token);
             }
 
-            outcome = OutcomeOf(step, await RunCodeAsync(step, attempt));
+            outcome = OutcomeOf(step, await RunCodeAsync(step, attempt, usesSql));
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
@@ -225,7 +226,7 @@ internal sealed partial class WorkflowTurn
         return end;
     }
 
-    private async Task<byte[]> RunCodeAsync(OpenStep step, Attempt attempt)
+    private async Task<byte[]> RunCodeAsync(OpenStep step, Attempt attempt, bool usesSql)
     {
         var available = _call.Function.Limits.Timeout / 2;
         if (step.Timeout > available)
@@ -238,25 +239,32 @@ internal sealed partial class WorkflowTurn
 
         Task<byte[]> Start() => TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
 
-        // Code that blocks its thread must not keep this turn from receiving a timeout or an event.
-        Task<Task<byte[]>> StartAfter(Task earlier) =>
-            earlier.ContinueWith(_ => Start(), TaskScheduler.Current);
-
-        if (step.Timeout is not { } timeout)
+        // A step with SQL has waited for its connection, and must not use the state of the turn here.
+        if (step.Timeout is null && (usesSql || _run.NextWait is null))
         {
-            if (_run.NextWait is null)
-            {
-                return await Start();
-            }
+            return await Start();
+        }
 
-            var starting = StartAfter(_lastStart);
-            _lastStart = starting;
-            return await await starting;
+        // Code that blocks its thread must not keep the turn from receiving a timeout or an event. The steps
+        // therefore start on another thread, but still one at a time.
+        var started = new TaskCompletionSource();
+        if (!usesSql)
+        {
+            await Interlocked.Exchange(ref _lastStart, started.Task);
         }
 
         using var ended = new CancellationTokenSource();
+        var timeout = step.Timeout ?? Timeout.InfiniteTimeSpan;
         var expired = Task.Delay(timeout, _host.Time, ended.Token);
-        var running = StartAfter(Task.CompletedTask).Unwrap();
+        var starting = Task.Factory.StartNew(
+            Start,
+            new CancellationToken(canceled: attempt.IsAbandoned),
+            TaskCreationOptions.None,
+            TaskScheduler.Current
+        );
+        await Task.WhenAny(starting, expired);
+        started.SetResult();
+        var running = starting.Unwrap();
         await Task.WhenAny(running, expired);
         ended.Cancel();
         if (!running.IsCompleted)
@@ -427,6 +435,8 @@ internal sealed partial class WorkflowTurn
         public CancellationToken Token => _source.Token;
 
         public Task<StepEnd>? Ended { get; set; }
+
+        public bool IsAbandoned { get; set; }
 
         public void Cancel()
         {

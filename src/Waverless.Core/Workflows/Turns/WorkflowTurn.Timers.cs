@@ -34,40 +34,40 @@ internal sealed partial class WorkflowTurn
             : record.CreatedMs <= _status.CreatedAt.ToUnixTimeMilliseconds() - RetentionMsMin;
 
     /// <summary>
-    /// Returns whether a message is a timer that must go to the end of the queue. Messages are ordered
+    /// Returns whether the message is a timer that must go to the end of the queue. Messages are ordered
     /// by their commits, so the timer is ahead of the messages that arrived before it was due.
     /// </summary>
-    private bool MayOvertake(WorkflowInput message, EventRecord record) =>
-        message.Kind == WorkflowInputKind.Timer
-        && _run.FindOpen(message.Step) is { IsWait: true } wait
-        && record.CreatedMs < wait.DueMs
+    /// <remarks>A message that holds the results of steps after a failed commit keeps its place.</remarks>
+    private bool MayOvertake() =>
+        input.Kind == WorkflowInputKind.Timer
+        && _host.Source?.Event.Progress is null
+        && _run.FindOpen(input.Step) is { IsWait: true } wait
+        && _call.Event!.CreatedMs < wait.DueMs
         && wait.DueMs <= NowMs
         && (wait.DueMs < NowMs - LateMsMax || _host.Source?.Lane.HasBacklog == true);
+
+    /// <summary>Returns the end of the first wait that was due before a message was sent, or null.</summary>
+    private HistoryItem? FindOverdue(WorkflowInput message, EventRecord record) =>
+        message.Kind
+            is WorkflowInputKind.Event
+                or WorkflowInputKind.Result
+                or WorkflowInputKind.Failure
+                or WorkflowInputKind.Timer
+        && !IsEnding
+        && _run.NextWait is { } wait
+        && wait.DueMs < Math.Min(record.CreatedMs, NowMs) - LateMsMax
+            ? new HistoryItem(HistoryKind.Fired, wait.Number, NowMs)
+            : null;
 
     /// <summary>Ends the waits that were due before this turn's message was sent, in order.</summary>
     private async ValueTask EndOverdueWaitsAsync()
     {
-        if (
-            _records.Waiting.Count > 0
-            || input.Kind
-                is not (
-                    WorkflowInputKind.Event
-                    or WorkflowInputKind.Result
-                    or WorkflowInputKind.Failure
-                    or WorkflowInputKind.Timer
-                )
-        )
+        while (_records.Waiting.Count == 0 && FindOverdue(input, _call.Event!) is { } fired)
         {
-            return;
-        }
-
-        var beforeMs = Math.Min(_call.Event!.CreatedMs, NowMs) - LateMsMax;
-        while (!IsEnding && _run.NextWait is { } wait && wait.DueMs < beforeMs)
-        {
-            Add(new HistoryItem(HistoryKind.Fired, wait.Number, NowMs));
+            Add(fired);
 
             // With the message as their cause, these items would mark the message as received.
-            while (!Save($"due-{wait.Number}"))
+            while (!Save($"due-{fired.Step}"))
             {
                 await CheckpointAsync();
             }

@@ -146,7 +146,11 @@ internal sealed partial class WorkflowTurn(
             return await CommitAsync(null);
         }
 
-        if (input.Kind == WorkflowInputKind.Rewind && !_records.HasRecorded(_cause))
+        if (
+            input.Kind == WorkflowInputKind.Rewind
+            && !_records.HasRecorded(_cause)
+            && _history.Exists(item => item.Step == input.Step)
+        )
         {
             await SignalChildrenAsync(
                 WorkflowInputKind.Terminate,
@@ -172,10 +176,11 @@ internal sealed partial class WorkflowTurn(
             return await CommitAsync(null);
         }
 
-        if (MayOvertake(input, _call.Event!))
+        if (MayOvertake())
         {
+            // Changed code may have begun steps, which only the next turn saves.
             SendSelf(input, TimeSpan.Zero);
-            return await CommitAsync(loaded);
+            return await CommitAsync(_saved == _history.Count ? loaded : null);
         }
 
         await EndOverdueWaitsAsync();
@@ -219,15 +224,14 @@ internal sealed partial class WorkflowTurn(
     /// </summary>
     private bool IsOutdatedStart(Workflow? status)
     {
-        var (createdMs, sentMs) = (
-            status?.CreatedAt.ToUnixTimeMilliseconds(),
-            _call.Event!.CreatedMs
-        );
-        if (input != WorkflowMessage.AnnouncedStart)
+        var createdMs = status?.CreatedAt.ToUnixTimeMilliseconds();
+        if (input.Name != WorkflowMessage.Announced)
         {
             return input.Step != 0 && input.Step != createdMs;
         }
 
+        // An earlier release creates the status with the time of the message.
+        var sentMs = Math.Max(input.Step, _call.Event!.CreatedMs);
         return status is null
             ? NowMs - sentMs > _host.Records.Retention.TotalMilliseconds
             : createdMs > sentMs;
