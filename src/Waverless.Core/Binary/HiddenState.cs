@@ -10,6 +10,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Waverless.Binary;
 
 /// <summary>Finds state that System.Text.Json does not restore, such as get-only properties.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2065", Justification = Reason)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Reason)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Reason)]
 internal static class HiddenState
