@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Npgsql;
 using Waverless.Entities;
 using Waverless.Hosting;
 using Waverless.Kv;
@@ -126,6 +127,41 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         await StopAsync(owner);
         moved.SetResult();
         Assert.Equal("3", await read);
+    }
+
+    [Fact]
+    public async Task The_first_call_of_a_function_with_SQL_follows_its_partition()
+    {
+        var (running, moved) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");
+        var old = await StartAsync(waverless => Add(waverless, "a"));
+        await UntilAsync(() => old.Serves("hotel"));
+
+        var call = old.CompleteAsync("hotel/pay");
+        await UntilAsync(() => running.Task.IsCompleted);
+        var updated = await StartAsync(waverless => Add(waverless, "b"));
+        await UntilAsync(() => updated.Serves("hotel"));
+        moved.SetResult();
+
+        Assert.Equal("b", await call);
+        Assert.Equal(1, await SqlDatabase.CountAsync(_database, "payments"));
+
+        void Add(IWaverlessBuilder waverless, string code) =>
+            waverless
+                .Configure(options => options.CodeVersion = code)
+                .AddFunction(
+                    "hotel/pay",
+                    async (FunctionContext context) =>
+                    {
+                        running.TrySetResult();
+                        await moved.Task;
+                        var sql = context.Services.GetRequiredService<NpgsqlTransaction>();
+                        await SqlDatabase.RunAsync(sql, "INSERT INTO payments DEFAULT VALUES");
+                        await context.SetTextAsync("paid", code);
+                        return code;
+                    },
+                    f => f.Post().Writes("paid").Timeout(TimeSpan.FromMinutes(3))
+                );
     }
 
     [Fact]

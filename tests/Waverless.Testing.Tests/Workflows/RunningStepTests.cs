@@ -104,6 +104,7 @@ public sealed class RunningStepTests
         var id = await flow.Workflows.StartAsync(FlowHost.Function, "", null, Ct);
 
         await flow.AdvanceAsync(TimeSpan.FromSeconds(3));
+        await flow.Workflows.WaitAsync(FlowHost.Function, id, Ct);
 
         Assert.Equal("\"pause\"", await flow.ResultAsync(id));
     }

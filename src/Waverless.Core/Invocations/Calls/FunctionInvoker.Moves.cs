@@ -8,7 +8,7 @@ internal sealed partial class FunctionInvoker
     private const int RedirectsMax = 3;
 
     /// <summary>
-    /// Runs a function that uses a database transaction. If the function's partition moves during the
+    /// Runs a function that may use a database transaction. If the function's partition moves during the
     /// call, the call is retried on the new owner, because only the owner can commit.
     /// </summary>
     private async ValueTask<InvocationResult> RunWithRedirectsAsync(
@@ -18,7 +18,7 @@ internal sealed partial class FunctionInvoker
         CancellationToken ct
     )
     {
-        var result = await Admit(function, request, ct);
+        var result = await PlaceAsync(router, function, request, ct);
         for (var moves = 0; result.HasMoved && moves < RedirectsMax; moves++)
         {
             // Enter as a nested call, so that the call is forwarded even while this node is stopping.
@@ -27,12 +27,19 @@ internal sealed partial class FunctionInvoker
                 return result;
             }
 
-            var place = router.PlaceOf(found!, CallRoute.Of(request));
-            result = place.IsLocal
-                ? await Admit(found!, request, ct)
-                : await ForwardAsync(router, place, found!, request, ct);
+            result = await PlaceAsync(router, found!, request, ct);
         }
 
         return result;
     }
+
+    private ValueTask<InvocationResult> PlaceAsync(
+        ICallRouter router,
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    ) =>
+        router.PlaceOf(function, CallRoute.Of(request)) is { IsLocal: false } place
+            ? ForwardAsync(router, place, function, request, ct)
+            : Admit(function, request, ct);
 }

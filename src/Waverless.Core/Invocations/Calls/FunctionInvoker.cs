@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
+using Waverless.Runtime;
 
 namespace Waverless.Invocations;
 
@@ -78,14 +79,17 @@ internal sealed partial class FunctionInvoker(
             return new ValueTask<InvocationResult>(refused);
         }
 
-        if (router?.PlaceOf(function!, CallRoute.Of(request)) is { IsLocal: false } place)
+        if (router is null)
         {
-            return ForwardAsync(router, place, function!, request, ct);
+            return Admit(function!, request, ct);
         }
 
-        return router is not null && function!.UsesTransaction && request.Payload.Reader is null
+        // Whether a .NET function uses a database transaction is known only when the function runs.
+        return
+            function!.App.Loaded.Traits.Kind == InstanceKind.Managed
+            && request.Payload.Reader is null
             ? RunWithRedirectsAsync(router, function, request, ct)
-            : Admit(function!, request, ct);
+            : PlaceAsync(router, function, request, ct);
     }
 
     /// <summary>
