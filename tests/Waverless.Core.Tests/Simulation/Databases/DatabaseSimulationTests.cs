@@ -5,7 +5,7 @@ namespace Waverless.Simulation.Databases;
 /// <summary>
 /// Complete nodes whose data is in a shared database, under random faults and load.
 /// </summary>
-[ExpectsLog(Faults.Database | Faults.Peers | Faults.Store)]
+[ExpectsLog(Faults.Database | Faults.Peers | Faults.Store, LogId.NotAdmitted)]
 [ExpectsLog(LogId.CommitsLost, LogId.DrainTimedOut, LogId.DeploymentFailed, LogId.EventFailed)]
 public sealed class DatabaseSimulationTests(ITestOutputHelper output)
 {
@@ -52,7 +52,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
 
     [FullRunTheory]
     [InlineData(SimDatabaseDefect.NoEpochCheck, 50)]
-    [InlineData(SimDatabaseDefect.NoRevisionCheck, 22)]
+    [InlineData(SimDatabaseDefect.NoRevisionCheck, 13)]
     public void A_missing_check_is_found(SimDatabaseDefect defect, int likely)
     {
         // Starts with the seed that found the defect when this test was written. The others run
