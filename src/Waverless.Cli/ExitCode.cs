@@ -1,6 +1,6 @@
 namespace Waverless.Cli;
 
-/// <summary>Exit codes of the tool. Scripts rely on them, and docs/cli.md lists them too.</summary>
+/// <summary>Exit codes of the tool. Scripts rely on them, and docs/reference/cli.md lists them too.</summary>
 internal enum ExitCode
 {
     /// <summary>The command succeeded.</summary>

@@ -108,7 +108,7 @@ public sealed class WaverlessOptions
 
     /// <summary>
     /// Maximum size of the invocation history in bytes. The oldest entries are deleted first. 0
-    /// disables the history (see docs/history.md). The history is stored on the node's disk, or in
+    /// disables the history (see docs/guides/history.md). The history is stored on the node's disk, or in
     /// memory if there is no <see cref="DataFolder"/>.
     /// </summary>
     /// <value>Default: 64 MiB. 0, or from 1 MiB to 64 GiB.</value>
@@ -125,14 +125,14 @@ public sealed class WaverlessOptions
     public TimeSpan IdempotencyRetention { get; set; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// Time for which the status of a job is kept after the job has ended (see docs/jobs.md).
+    /// Time for which the status of a job is kept after the job has ended (see docs/guides/jobs.md).
     /// </summary>
     /// <value>Default: 7 days. From 1 min to 366 days.</value>
     public TimeSpan JobRetention { get; set; } = TimeSpan.FromDays(7);
 
     /// <summary>
     /// Time for which events wait for a function that no running host has, before they become dead
-    /// letters. Applies only to hosts that use PostgreSQL (see docs/updates.md).
+    /// letters. Applies only to hosts that use PostgreSQL (see docs/guides/updates.md).
     /// </summary>
     /// <value>Default: 15 min. From 0 to 366 days.</value>
     public TimeSpan MissingFunctionTimeout { get; set; } = TimeSpan.FromMinutes(15);
@@ -166,7 +166,7 @@ public sealed class WaverlessOptions
     public ProcessOptions Processes { get; } = new();
 
     /// <summary>
-    /// File that lists the nodes of the cluster (see docs/cluster.md). A relative path starts at
+    /// File that lists the nodes of the cluster (see docs/guides/cluster.md). A relative path starts at
     /// the host's content root. The nodes can also be listed in the configuration section
     /// <c>Waverless:Nodes</c>. Without either, the node does not belong to a cluster.
     /// </summary>
@@ -223,7 +223,7 @@ public sealed class WaverlessOptions
     /// <summary>
     /// TCP port on which this node accepts new nodes that have a join token. The port is opened
     /// when the node issues its first token. Only a node that has the private key of the cluster's
-    /// authority can issue tokens (see docs/cluster.md).
+    /// authority can issue tokens (see docs/guides/cluster.md).
     /// </summary>
     /// <value>
     /// Default: null, which means the node's cluster port plus 2. From 1 to 65,535.
@@ -234,7 +234,7 @@ public sealed class WaverlessOptions
     /// Whether the node serves requests even if its data folder lacks data that the cluster expects.
     /// This happens if the folder is empty, is an old copy, or belongs to another cluster. If true,
     /// the missing data is lost permanently. Set the option for one start and remove it afterwards
-    /// (see docs/cluster.md).
+    /// (see docs/guides/cluster.md).
     /// </summary>
     /// <value>Default: false. The node then serves none of its data and reports the reason.</value>
     public bool AcceptDataLoss { get; set; }

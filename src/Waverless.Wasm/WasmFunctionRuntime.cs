@@ -143,7 +143,7 @@ internal sealed class WasmFunctionRuntime : IFunctionRuntime, IDisposable
                 version,
                 $"The Wasmtime library for {RuntimeInformation.RuntimeIdentifier} is missing. "
                     + "Publish the host for this platform (dotnet publish -r "
-                    + $"{RuntimeInformation.RuntimeIdentifier}). docs/platforms.md lists the "
+                    + $"{RuntimeInformation.RuntimeIdentifier}). docs/start/platforms.md lists the "
                     + "platforms that support WebAssembly",
                 e
             );

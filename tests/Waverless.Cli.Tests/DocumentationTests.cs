@@ -6,7 +6,7 @@ using Waverless.Cli.Hosts;
 
 namespace Waverless.Cli;
 
-/// <summary>docs/cli.md lists all commands and exit codes.</summary>
+/// <summary>docs/reference/cli.md lists all commands and exit codes.</summary>
 public sealed partial class DocumentationTests
 {
     /// <summary>Commands with more options are documented by their help text.</summary>
@@ -14,7 +14,9 @@ public sealed partial class DocumentationTests
 
     private const string Heading = "| command | does |\n|---|---|\n";
 
-    private static readonly string Text = File.ReadAllText(Repository.PathOf("docs/cli.md"));
+    private static readonly string Text = File.ReadAllText(
+        Repository.PathOf("docs/reference/cli.md")
+    );
 
     [Fact]
     public void The_commands_are_those_of_the_tool()
@@ -24,7 +26,7 @@ public sealed partial class DocumentationTests
         var end = Text.IndexOf("\n\n", begin, StringComparison.Ordinal) + 1;
         Assert.True(
             Text[begin..end] == expected,
-            $"The table of commands in docs/cli.md is not up to date. Expected:\n\n{expected}"
+            $"The table of commands in docs/reference/cli.md is not up to date. Expected:\n\n{expected}"
         );
     }
 

@@ -200,7 +200,7 @@ public sealed class DiagnosticTests
     public void Every_rule_is_documented()
     {
         var guide = File.ReadAllText(
-            Path.Combine(SnapshotTests.SourceFolder, "../../../docs/delegates.md")
+            Path.Combine(SnapshotTests.SourceFolder, "../../../docs/guides/delegates.md")
         );
         Assert.All(
             typeof(Rules).GetFields(),

@@ -3,7 +3,7 @@ using Waverless.Cli.Tutorial;
 namespace Waverless.Packages;
 
 /// <summary>
-/// Runs all commands of docs/production.md, in their order. Blocks with the word `terminal` start the
+/// Runs all commands of docs/guides/production.md, in their order. Blocks with the word `terminal` start the
 /// host. Before those with the word `stopped`, the host is stopped, and started again afterwards.
 /// </summary>
 public sealed class ProductionTests(Templates templates) : IClassFixture<Templates>
@@ -26,7 +26,7 @@ public sealed class ProductionTests(Templates templates) : IClassFixture<Templat
         await AddToolAsync(root);
         var url = $"http://localhost:{FreePorts.Find()}";
         var page = await File.ReadAllTextAsync(
-            Path.Combine(Feed.Repository, "docs", "production.md")
+            Path.Combine(Feed.Repository, "docs", "guides", "production.md")
         );
         var text = page.Replace(Url, url, StringComparison.Ordinal)
             .Replace("/var/", $"{root}/var/", StringComparison.Ordinal)

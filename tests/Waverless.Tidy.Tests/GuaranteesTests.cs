@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Waverless.Tidy;
 
-/// <summary>docs/guarantees.md lists existing tests for each guarantee.</summary>
+/// <summary>docs/reference/guarantees.md lists existing tests for each guarantee.</summary>
 public sealed partial class GuaranteesTests
 {
     public static TheoryData<string, string> Promises
@@ -10,7 +10,7 @@ public sealed partial class GuaranteesTests
         get
         {
             var rows = new TheoryData<string, string>();
-            foreach (Match row in Row().Matches(Repository.Text("docs/guarantees.md")))
+            foreach (Match row in Row().Matches(Repository.Text("docs/reference/guarantees.md")))
             {
                 rows.Add(row.Groups[1].Value, row.Groups[2].Value);
             }

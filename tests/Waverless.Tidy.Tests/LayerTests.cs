@@ -3,14 +3,14 @@ using System.Text.RegularExpressions;
 namespace Waverless.Tidy;
 
 /// <summary>
-/// The namespaces of Waverless.Core use each other in one direction. docs/architecture.md lists
+/// The namespaces of Waverless.Core use each other in one direction. docs/internals/architecture.md lists
 /// their order, lowest first, and the exceptions with their reasons.
 /// </summary>
 public sealed partial class LayerTests
 {
     private const string Core = "src/Waverless.Core/";
 
-    private static readonly string Document = Repository.Text("docs/architecture.md");
+    private static readonly string Document = Repository.Text("docs/internals/architecture.md");
 
     private static string[] Layers =>
         [

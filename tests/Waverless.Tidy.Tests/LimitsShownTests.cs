@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Waverless.Tidy;
 
-/// <summary>docs/limits-tests.md lists tests that reach each limit of a single node.</summary>
+/// <summary>docs/internals/limits-tests.md lists tests that reach each limit of a single node.</summary>
 public sealed partial class LimitsShownTests
 {
-    /// <summary>Sections of docs/limits.md about limits of a single node.</summary>
+    /// <summary>Sections of docs/reference/limits.md about limits of a single node.</summary>
     private static readonly string[] OfOneNode =
     [
         "Manifest",
@@ -33,7 +33,9 @@ public sealed partial class LimitsShownTests
         get
         {
             var rows = new TheoryData<string, string>();
-            foreach (Match row in Shown().Matches(Repository.Text("docs/limits-tests.md")))
+            foreach (
+                Match row in Shown().Matches(Repository.Text("docs/internals/limits-tests.md"))
+            )
             {
                 rows.Add(row.Groups[1].Value, row.Groups[2].Value);
             }
@@ -55,14 +57,14 @@ public sealed partial class LimitsShownTests
     [MemberData(nameof(Rows))]
     public void The_tests_that_reach_a_bound_exist(string bound, string tests)
     {
-        Assert.Contains($"| `{bound}` |", Repository.Text("docs/limits.md"), Ordinal);
+        Assert.Contains($"| `{bound}` |", Repository.Text("docs/reference/limits.md"), Ordinal);
         TestNames.AssertExist(tests, bound);
     }
 
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     private static IEnumerable<(string Title, string Text)> Sections() =>
-        from section in Repository.Text("docs/limits.md").Split("\n## ").Skip(1)
+        from section in Repository.Text("docs/reference/limits.md").Split("\n## ").Skip(1)
         let title = section.Split('\n')[0].Split(" (")[0].Trim()
         select (title, section);
 

@@ -30,7 +30,7 @@ public sealed partial class LimitsTests
         get
         {
             var rows = new TheoryData<string, long>();
-            foreach (Match row in Row().Matches(Repository.Text("docs/limits.md")))
+            foreach (Match row in Row().Matches(Repository.Text("docs/reference/limits.md")))
             {
                 rows.Add(
                     row.Groups[1].Value,
@@ -50,7 +50,7 @@ public sealed partial class LimitsTests
     [Fact]
     public void Every_option_of_a_node_that_is_a_bound_is_documented()
     {
-        var text = Repository.Text("docs/limits.md");
+        var text = Repository.Text("docs/reference/limits.md");
         Assert.Empty(
             from type in Assemblies.SelectMany(assembly => assembly.GetTypes())
             where

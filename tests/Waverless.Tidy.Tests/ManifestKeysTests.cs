@@ -4,7 +4,7 @@ using Waverless.Apps;
 
 namespace Waverless.Tidy;
 
-/// <summary>The tables of docs/manifest.md have every key that a manifest may contain.</summary>
+/// <summary>The tables of docs/reference/manifest.md have every key that a manifest may contain.</summary>
 public sealed partial class ManifestKeysTests
 {
     private static readonly Type Declared = typeof(AppManifest).Assembly.GetType(
@@ -13,12 +13,15 @@ public sealed partial class ManifestKeysTests
     )!;
 
     private static string Tables { get; } =
-        string.Join('\n', Repository.Lines("docs/manifest.md").Where(line => line.StartsWith('|')));
+        string.Join(
+            '\n',
+            Repository.Lines("docs/reference/manifest.md").Where(line => line.StartsWith('|'))
+        );
 
     [Fact]
     public void Keys_of_apps_and_functions_are_the_rows_of_the_tables()
     {
-        var text = Repository.Text("docs/manifest.md");
+        var text = Repository.Text("docs/reference/manifest.md");
         var start = text.IndexOf("## Keys of a function", StringComparison.Ordinal);
         var end = text.IndexOf("## Names", StringComparison.Ordinal);
         var rows =
@@ -46,7 +49,7 @@ public sealed partial class ManifestKeysTests
     [Fact]
     public void Limits_of_a_function_are_described()
     {
-        var text = Repository.Text("docs/limits.md");
+        var text = Repository.Text("docs/reference/limits.md");
         Assert.Empty(
             Keys("Limits").Where(key => !text.Contains($"`{key}`", StringComparison.Ordinal))
         );

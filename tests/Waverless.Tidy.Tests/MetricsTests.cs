@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Waverless.Tidy;
 
-/// <summary>docs/metrics.md lists exactly the metrics in the code.</summary>
+/// <summary>docs/reference/metrics.md lists exactly the metrics in the code.</summary>
 public sealed partial class MetricsTests
 {
     [Fact]
@@ -16,7 +16,7 @@ public sealed partial class MetricsTests
             .Distinct()
             .Order(StringComparer.Ordinal);
         var documented = Row()
-            .Matches(Repository.Text("docs/metrics.md"))
+            .Matches(Repository.Text("docs/reference/metrics.md"))
             .Select(row => row.Groups[1].Value)
             .Order(StringComparer.Ordinal);
 

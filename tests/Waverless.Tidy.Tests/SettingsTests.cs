@@ -9,7 +9,7 @@ using Waverless.Telemetry;
 
 namespace Waverless.Tidy;
 
-/// <summary>docs/settings.md lists every setting of a host with its key and its default.</summary>
+/// <summary>docs/reference/settings.md lists every setting of a host with its key and its default.</summary>
 public sealed partial class SettingsTests
 {
     /// <summary>List of released settings, which must not be removed.</summary>
@@ -30,7 +30,7 @@ public sealed partial class SettingsTests
         var (code, documented) = (OfCode().ToHashSet(), Documented().ToHashSet());
         Assert.True(
             code.SetEquals(documented),
-            $"docs/settings.md lacks rows for: {string.Join("; ", code.Except(documented))}. "
+            $"docs/reference/settings.md lacks rows for: {string.Join("; ", code.Except(documented))}. "
                 + $"It has unknown rows for: {string.Join("; ", documented.Except(code))}."
         );
     }
@@ -53,7 +53,7 @@ public sealed partial class SettingsTests
 
     private static IEnumerable<string> Documented() =>
         Row()
-            .Matches(Repository.Text("docs/settings.md"))
+            .Matches(Repository.Text("docs/reference/settings.md"))
             .Select(row => $"{row.Groups[1].Value} = {row.Groups[2].Value}")
             .Order(StringComparer.Ordinal);
 

@@ -6,7 +6,7 @@ namespace Waverless.Tidy;
 public sealed partial class SourcePathTests
 {
     [Theory]
-    [InlineData("docs/architecture.md")]
+    [InlineData("docs/internals/architecture.md")]
     [InlineData("CONTRIBUTING.md")]
     public void Named_paths_exist(string page)
     {

@@ -124,7 +124,7 @@ internal sealed class MembershipMetrics : IDisposable
 }
 
 /// <summary>
-/// Names of the membership metrics. They are stable and documented in docs/metrics.md.
+/// Names of the membership metrics. They are stable and documented in docs/reference/metrics.md.
 /// </summary>
 internal static class MembershipTelemetry
 {

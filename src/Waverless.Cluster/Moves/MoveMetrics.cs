@@ -45,7 +45,7 @@ internal sealed class MoveMetrics
 }
 
 /// <summary>
-/// Names of the metrics for moves. They are stable and documented in docs/metrics.md.
+/// Names of the metrics for moves. They are stable and documented in docs/reference/metrics.md.
 /// </summary>
 internal static class MoveTelemetry
 {

@@ -25,7 +25,7 @@ public sealed record JobOptions
 
     /// <summary>
     /// Function that runs as a separate job after the last attempt of this job has failed. The function's
-    /// payload describes the failure as JSON (see docs/failures.md).
+    /// payload describes the failure as JSON (see docs/guides/failures.md).
     /// </summary>
     /// <value>
     /// Address in the form <c>app/function</c>, or the name of a function in the same app as the job.

@@ -60,7 +60,7 @@ internal sealed class NodeChecks(
                 Impact = "After this date, other nodes will reject this node.",
                 Fix =
                     "Create a new certificate for the node and restart the node "
-                    + "(docs/cluster.md).",
+                    + "(docs/guides/cluster.md).",
             };
     }
 

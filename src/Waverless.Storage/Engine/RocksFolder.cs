@@ -52,7 +52,7 @@ internal static class RocksFolder
                 $"storage: the RocksDB library for {RuntimeInformation.RuntimeIdentifier} was not found. "
                     + "Publish the host for this platform (dotnet publish -r "
                     + $"{RuntimeInformation.RuntimeIdentifier}), or store all data in memory "
-                    + $"(UseMemory()). docs/platforms.md lists the platforms. {e.Message}",
+                    + $"(UseMemory()). docs/start/platforms.md lists the platforms. {e.Message}",
                 e
             );
         }

@@ -8,7 +8,7 @@ using Waverless.Storage.Diagnostics;
 namespace Waverless.Storage.History;
 
 /// <summary>
-/// Stores the invocation history as a ring of files in its own folder (docs/adr/0012).
+/// Stores the invocation history as a ring of files in its own folder (docs/internals/adr/0012).
 /// </summary>
 /// <remarks>
 /// Old records are removed by deleting whole files. Writes and deletions do not affect app data. Each

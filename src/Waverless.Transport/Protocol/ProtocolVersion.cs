@@ -1,7 +1,7 @@
 namespace Waverless.Transport.Protocol;
 
 /// <summary>
-/// Range of supported versions of the protocol between nodes (docs/transport.md).
+/// Range of supported versions of the protocol between nodes (docs/internals/transport.md).
 /// </summary>
 internal readonly record struct ProtocolVersion(uint Min, uint Max)
 {

@@ -4,7 +4,7 @@ using Waverless.AspNetCore.Hosts;
 
 namespace Waverless.AspNetCore.Telemetry;
 
-/// <summary>docs/metrics.md lists exactly the metrics that a node reports.</summary>
+/// <summary>docs/reference/metrics.md lists exactly the metrics that a node reports.</summary>
 public sealed class DocumentedMetricsTests
 {
     [Fact]

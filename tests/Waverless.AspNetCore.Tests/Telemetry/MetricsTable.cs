@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Waverless.AspNetCore.Telemetry;
 
-/// <summary>Reads the tables in docs/metrics.md.</summary>
+/// <summary>Reads the tables in docs/reference/metrics.md.</summary>
 internal static partial class MetricsTable
 {
     /// <summary>Returns the meter, name, unit and kind of each metric.</summary>
@@ -10,7 +10,9 @@ internal static partial class MetricsTable
     {
         var meter = "";
         foreach (
-            var line in File.ReadLines(Path.Combine(AppContext.BaseDirectory, "docs/metrics.md"))
+            var line in File.ReadLines(
+                Path.Combine(AppContext.BaseDirectory, "docs/reference/metrics.md")
+            )
         )
         {
             if (Heading().Match(line) is { Success: true } heading)

@@ -4,12 +4,12 @@ using Waverless.Cli.Tutorial;
 
 namespace Waverless.Cli.Experiments;
 
-/// <summary>Checks the commands of docs/experiments.md.</summary>
+/// <summary>Checks the commands of docs/internals/experiments.md.</summary>
 public sealed partial class ExperimentsPageTests(ToolNode node) : IClassFixture<ToolNode>
 {
     /// <summary>The functions of the page are replaced by a function of the test node.</summary>
     private static readonly List<TutorialBlock> Blocks = TutorialBlock.Read(
-        File.ReadAllText(Repository.PathOf("docs/experiments.md"))
+        File.ReadAllText(Repository.PathOf("docs/internals/experiments.md"))
             .Replace("shop/price", "fn2/fn2", StringComparison.Ordinal)
             .Replace("shop/order", "fn2/fn2", StringComparison.Ordinal)
             .Replace("\"GET\"", "\"POST\"", StringComparison.Ordinal)

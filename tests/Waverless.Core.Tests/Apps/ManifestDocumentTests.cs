@@ -2,7 +2,7 @@ using Waverless.Apps.Reading;
 
 namespace Waverless.Apps;
 
-/// <summary>docs/manifest.md matches the manifest reader.</summary>
+/// <summary>docs/reference/manifest.md matches the manifest reader.</summary>
 public sealed class ManifestDocumentTests
 {
     private static readonly string Page = File.ReadAllText(

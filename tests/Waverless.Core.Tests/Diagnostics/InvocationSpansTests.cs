@@ -7,7 +7,7 @@ using Waverless.Simulation.Clusters;
 namespace Waverless.Diagnostics;
 
 /// <summary>
-/// A call and everything that it triggers are one trace, as described in docs/telemetry.md.
+/// A call and everything that it triggers are one trace, as described in docs/guides/telemetry.md.
 /// </summary>
 public sealed class InvocationSpansTests
 {

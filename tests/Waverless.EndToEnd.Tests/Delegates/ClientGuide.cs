@@ -52,7 +52,7 @@ public sealed class InvoiceFunctions(StampClient stamps)
         await stamps.For(user).OwnerAsync();
 }
 
-/// <summary>Endpoints that call functions with typed clients, as in docs/delegates.md.</summary>
+/// <summary>Endpoints that call functions with typed clients, as in docs/guides/delegates.md.</summary>
 internal static class ClientGuide
 {
     public static void Map(WebApplication app)

@@ -5,7 +5,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Delegates;
 
-/// <summary>Functions that are added in code, as in docs/delegates.md.</summary>
+/// <summary>Functions that are added in code, as in docs/guides/delegates.md.</summary>
 internal static class CodeGuide
 {
     public static void Add(IWaverlessBuilder waverless)

@@ -7,7 +7,7 @@ using Waverless.Kv;
 
 namespace Waverless.EndToEnd.Delegates;
 
-/// <summary>Runs the code of docs/delegates.md. Guides/SnippetTests compares the text.</summary>
+/// <summary>Runs the code of docs/guides/delegates.md. Guides/SnippetTests compares the text.</summary>
 public sealed class GuideTests
 {
     [Fact]

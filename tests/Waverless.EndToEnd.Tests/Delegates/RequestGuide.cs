@@ -62,7 +62,7 @@ public static class FilmFunctions
         FunctionResponse.Blob($"film_{id}", "video/mp4", fileName: $"film {id}.mp4");
 }
 
-/// <summary>Routes that are declared in code, as in docs/delegates.md.</summary>
+/// <summary>Routes that are declared in code, as in docs/guides/delegates.md.</summary>
 internal static class RequestGuide
 {
     public static void Add(IWaverlessBuilder waverless)

@@ -6,7 +6,7 @@ using Waverless.Storage;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/backup.md.</summary>
+/// <summary>The code of docs/guides/backup.md.</summary>
 public sealed class BackupGuide : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("waverless-guide-");

@@ -7,7 +7,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/data.md.</summary>
+/// <summary>The code of docs/guides/data.md.</summary>
 public sealed class DataGuide
 {
     [Fact]

@@ -11,7 +11,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/endpoints.md.</summary>
+/// <summary>The code of docs/guides/endpoints.md.</summary>
 public sealed class EndpointsGuide
 {
     [Fact]

@@ -6,7 +6,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/entities.md.</summary>
+/// <summary>The code of docs/guides/entities.md.</summary>
 public sealed class EntitiesGuide
 {
     private static readonly DateTimeOffset Monday = new(2026, 12, 21, 9, 0, 0, TimeSpan.Zero);

@@ -8,7 +8,7 @@ using Waverless.Timers;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/failures.md and docs/events.md.</summary>
+/// <summary>The code of docs/guides/failures.md and docs/guides/events.md.</summary>
 public sealed class FailuresGuide
 {
     private bool _isFixed;

@@ -5,7 +5,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/idempotency.md.</summary>
+/// <summary>The code of docs/guides/idempotency.md.</summary>
 public sealed class IdempotencyGuide
 {
     [Fact]

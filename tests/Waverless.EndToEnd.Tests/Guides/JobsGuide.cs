@@ -7,7 +7,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/jobs.md.</summary>
+/// <summary>The code of docs/guides/jobs.md.</summary>
 public sealed class JobsGuide
 {
     [Fact]

@@ -5,7 +5,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/messages.md.</summary>
+/// <summary>The code of docs/guides/messages.md.</summary>
 public sealed class MessagesGuide
 {
     [Fact]

@@ -13,7 +13,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/privacy.md.</summary>
+/// <summary>The code of docs/guides/privacy.md.</summary>
 public sealed class PrivacyGuide
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -64,18 +64,18 @@ public sealed partial class SnippetTests
         Assert.Superset(
             new HashSet<string>([
                 "README.md",
-                "docs/backup.md",
-                "docs/data.md",
-                "docs/delegates.md",
-                "docs/failures.md",
-                "docs/http.md",
-                "docs/idempotency.md",
-                "docs/manifest.md",
-                "docs/messages.md",
-                "docs/postgres.md",
-                "docs/testing.md",
-                "docs/timers.md",
-                "docs/transactions.md",
+                "docs/guides/backup.md",
+                "docs/guides/data.md",
+                "docs/guides/delegates.md",
+                "docs/guides/failures.md",
+                "docs/reference/http.md",
+                "docs/guides/idempotency.md",
+                "docs/reference/manifest.md",
+                "docs/guides/messages.md",
+                "docs/guides/postgres.md",
+                "docs/guides/testing.md",
+                "docs/guides/timers.md",
+                "docs/guides/transactions.md",
             ]),
             shown
         );
@@ -84,7 +84,9 @@ public sealed partial class SnippetTests
     private static TheoryData<string, int, string> Snippets(string language)
     {
         var rows = new TheoryData<string, int, string>();
-        var guides = Directory.EnumerateFiles(Path.Combine(Root, "docs"), "*.md").Order();
+        var guides = Directory
+            .EnumerateFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Order();
         var packages = Directory
             .EnumerateDirectories(Path.Combine(Root, "src"))
             .Select(folder => Path.Combine(folder, "README.md"))

@@ -8,7 +8,7 @@ using Waverless.Timers;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/timers.md.</summary>
+/// <summary>The code of docs/guides/timers.md.</summary>
 public sealed class TimersGuide
 {
     [Fact]

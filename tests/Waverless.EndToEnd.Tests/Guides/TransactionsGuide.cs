@@ -6,7 +6,7 @@ using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
-/// <summary>The code of docs/transactions.md.</summary>
+/// <summary>The code of docs/guides/transactions.md.</summary>
 public sealed partial class TransactionsGuide
 {
     [Fact]

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Waverless.Storage.Postgres.Guides;
 
-/// <summary>The code of the section "Connect" of docs/postgres.md.</summary>
+/// <summary>The code of the section "Connect" of docs/guides/postgres.md.</summary>
 public sealed class DataSourceGuide
 {
     [Fact]

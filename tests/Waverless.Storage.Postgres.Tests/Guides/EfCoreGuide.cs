@@ -8,7 +8,7 @@ using Waverless.Storage.Postgres.EntityFramework;
 
 namespace Waverless.Storage.Postgres.Guides;
 
-/// <summary>The code of docs/ef-core.md.</summary>
+/// <summary>The code of docs/guides/ef-core.md.</summary>
 public sealed class EfCoreGuide
 {
     [Fact]

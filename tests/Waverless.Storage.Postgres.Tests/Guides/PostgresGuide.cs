@@ -6,7 +6,7 @@ using Waverless.Runtime;
 
 namespace Waverless.Storage.Postgres.Guides;
 
-/// <summary>The code of docs/postgres.md.</summary>
+/// <summary>The code of docs/guides/postgres.md.</summary>
 public sealed class PostgresGuide
 {
     [Fact]

@@ -5,7 +5,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Guides;
 
-/// <summary>The code about attributes and typed clients in docs/workflows.md.</summary>
+/// <summary>The code about attributes and typed clients in docs/guides/workflows.md.</summary>
 public sealed class ClientsGuide
 {
     [Fact]

@@ -7,7 +7,7 @@ using Waverless.Kv;
 
 namespace Waverless.Testing.Guides;
 
-/// <summary>The code of docs/testing.md.</summary>
+/// <summary>The code of docs/guides/testing.md.</summary>
 public sealed class TestingGuide
 {
     [Fact]

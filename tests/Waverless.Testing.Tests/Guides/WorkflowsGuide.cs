@@ -4,7 +4,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Guides;
 
-/// <summary>The code of docs/workflows.md.</summary>
+/// <summary>The code of docs/guides/workflows.md.</summary>
 public sealed class WorkflowsGuide
 {
     [Fact]

@@ -9,7 +9,7 @@ namespace Waverless.Invocations;
 
 /// <summary>
 /// Creates tracing spans for function runs and for calls to other nodes. The overhead is negligible
-/// if no listener is attached. See docs/telemetry.md.
+/// if no listener is attached. See docs/guides/telemetry.md.
 /// </summary>
 /// <param name="node">Id of this node.</param>
 internal sealed class InvocationSpans(uint node) : IDisposable

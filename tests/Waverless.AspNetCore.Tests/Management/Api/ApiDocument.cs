@@ -46,7 +46,7 @@ internal static partial class ApiDocument
                     ["version"] = "v1",
                     ["description"] =
                         "Properties without a value are absent. Later versions may add "
-                        + "properties. See docs/management.md.",
+                        + "properties. See docs/reference/management.md.",
                 },
                 ["paths"] = paths,
                 ["components"] = new JsonObject

@@ -3,7 +3,7 @@ using Waverless.Cluster.Membership;
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>
-/// Measures the tables of docs/membership.md. Started by eng/membership-figures, not a test.
+/// Measures the tables of docs/internals/membership.md. Started by eng/membership-figures, not a test.
 /// </summary>
 public sealed class MembershipFigures(ITestOutputHelper output)
 {

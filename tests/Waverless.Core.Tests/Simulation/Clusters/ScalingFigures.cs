@@ -8,7 +8,7 @@ using Waverless.Scheduling.Loads;
 namespace Waverless.Simulation.Clusters;
 
 /// <summary>
-/// Measures the tables of docs/scaling.md. Started by eng/scaling-figures, not a test.
+/// Measures the tables of docs/internals/scaling.md. Started by eng/scaling-figures, not a test.
 /// </summary>
 public sealed class ScalingFigures(ITestOutputHelper output)
 {

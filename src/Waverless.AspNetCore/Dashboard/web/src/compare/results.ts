@@ -1,5 +1,5 @@
 /**
- * Types of the result files of `waverless bench` and `waverless experiments` (docs/experiments.md).
+ * Types of the result files of `waverless bench` and `waverless experiments` (docs/internals/experiments.md).
  */
 
 export interface Latency {
