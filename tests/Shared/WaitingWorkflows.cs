@@ -275,9 +275,9 @@ internal sealed class WaitingWorkflows
     }
 
     private Task BlockedAsync() =>
-        UntilAsync(
-            () => Task.FromResult(Volatile.Read(ref _blocked) >= 3),
-            "two steps and a call are running"
+        Eventually.HoldsAsync(
+            () => Volatile.Read(ref _blocked) >= 3,
+            expected: "two steps and a call are running"
         );
 
     private async Task RaiseAsync(string id, string data, string function = Flow) =>
@@ -299,22 +299,13 @@ internal sealed class WaitingWorkflows
     )
     {
         Workflow? found = null;
-        await UntilAsync(
+        await Eventually.HoldsAsync(
             async () =>
                 (found = await Workflows.FindAsync(function, id, Ct)) is not null
                 && condition(found),
-            $"the workflow '{id}' reaches its next state"
+            expected: $"the workflow '{id}' reaches its next state"
         );
         return found!;
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition, string what)
-    {
-        for (var tries = 0; !await condition(); tries++)
-        {
-            Assert.True(tries < 6_000, $"Expected that {what}.");
-            await Task.Delay(10, Ct);
-        }
     }
 
     /// <summary>A clock that runs normally from a given time.</summary>

@@ -91,7 +91,6 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Distinct(answer.Lines);
     }
 
-    private const int LooksMax = 1_000;
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     private static string IdOf(JsonElement entry) => entry.GetProperty("id").GetString()!;
@@ -109,21 +108,21 @@ public sealed class HistoryCommandTests(ToolNode node) : IClassFixture<ToolNode>
     {
         var called = await node.Tool.RunAsync("invoke", "shop/order", payload, "--json");
         var trace = called.Ends(ExitCode.Ok).Json.GetProperty("trace").GetString()!;
-        for (var looks = 0; looks < LooksMax; looks++)
-        {
-            var list = await node.Tool.RunAsync("history", "--function", "shop/order", "--json");
-            var found = list.Ends(ExitCode.Ok)
-                .Json.GetProperty("invocations")
-                .EnumerateArray()
-                .FirstOrDefault(entry => entry.GetProperty("trace").GetString() == trace);
-            if (found.ValueKind == JsonValueKind.Object)
+        return await Eventually.ReadAsync(
+            async () =>
             {
-                return found;
-            }
-
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
-
-        throw new InvalidOperationException($"The call with '{payload}' is not in the history.");
+                var list = await node.Tool.RunAsync(
+                    "history",
+                    "--function",
+                    "shop/order",
+                    "--json"
+                );
+                return list.Ends(ExitCode.Ok)
+                    .Json.GetProperty("invocations")
+                    .EnumerateArray()
+                    .FirstOrDefault(entry => entry.GetProperty("trace").GetString() == trace);
+            },
+            found => found.ValueKind == JsonValueKind.Object
+        );
     }
 }

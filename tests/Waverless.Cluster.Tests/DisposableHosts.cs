@@ -79,17 +79,12 @@ internal sealed class DisposableHosts : IAsyncDisposable
         var began = Stopwatch.GetTimestamp();
         for (var ledger = 0; ledger < LedgerBook.Ledgers; ledger++)
         {
-            while (true)
+            await Eventually.HoldsAsync(async () =>
             {
                 using var body = new StringContent("asked_");
                 using var answer = await node.Http.PostAsync($"/ledger{ledger}/list", body);
-                if (answer.IsSuccessStatusCode)
-                {
-                    break;
-                }
-
-                await Task.Delay(20);
-            }
+                return answer.IsSuccessStatusCode;
+            });
         }
 
         return Stopwatch.GetElapsedTime(began);

@@ -82,33 +82,23 @@ internal sealed class LedgerBook(Tally tally)
         $"/ledger{ledger % Ledgers}/{function}";
 
     /// <summary>Waits until the messages have been processed.</summary>
-    private static async Task UntilAsync(ProcessNode node, int ledger, string prefix, int count)
-    {
-        for (var tries = 0; tries < 600; tries++)
-        {
-            if ((await ListAsync(node, ledger, prefix)).Count >= count)
-            {
-                return;
-            }
-
-            await Task.Delay(100);
-        }
-    }
+    private static async Task UntilAsync(ProcessNode node, int ledger, string prefix, int count) =>
+        await Eventually.ReadAsync(
+            () => ListAsync(node, ledger, prefix),
+            keys => keys.Count >= count
+        );
 
     private static async Task<List<string>> ListAsync(ProcessNode node, int ledger, string prefix)
     {
-        for (var tries = 0; ; tries++)
-        {
-            using var body = new StringContent(prefix);
-            using var answer = await node.Http.PostAsync(PathOf(ledger, "list"), body);
-            var text = await answer.Content.ReadAsStringAsync();
-            if (answer.IsSuccessStatusCode)
+        var (_, text) = await Eventually.ReadAsync(
+            async () =>
             {
-                return [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries)];
-            }
-
-            Assert.True(tries < 100, text);
-            await Task.Delay(100);
-        }
+                using var body = new StringContent(prefix);
+                using var response = await node.Http.PostAsync(PathOf(ledger, "list"), body);
+                return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+            },
+            listed => listed.IsSuccessStatusCode
+        );
+        return [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries)];
     }
 }

@@ -126,16 +126,11 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// </summary>
     public async Task<int> SettleAsync(Func<JsonElement, bool> isReached)
     {
-        while (true)
-        {
-            var placement = await Master.GetAsync("placement");
-            if (placement.GetProperty("due").GetInt32() == 0 && isReached(placement))
-            {
-                return placement.GetProperty("epoch").GetInt32();
-            }
-
-            await Task.Delay(50);
-        }
+        var settled = await Eventually.ReadAsync(
+            () => Master.GetAsync("placement"),
+            placement => placement.GetProperty("due").GetInt32() == 0 && isReached(placement)
+        );
+        return settled.GetProperty("epoch").GetInt32();
     }
 
     /// <summary>Returns the number of partitions that a node owns.</summary>
@@ -149,10 +144,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>Waits until the master assigns a state to a node.</summary>
     public async Task UntilSeenAsync(ProcessNode node, string state)
     {
-        while (await Master.StateOfAsync(node) != state)
-        {
-            await Task.Delay(50);
-        }
+        await Eventually.HoldsAsync(async () => await Master.StateOfAsync(node) == state);
     }
 
     public async ValueTask DisposeAsync()

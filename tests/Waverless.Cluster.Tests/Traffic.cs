@@ -46,10 +46,7 @@ internal sealed class Traffic
     public async Task MoreAsync(int requests)
     {
         var enough = _tally.Settled + requests;
-        while (_tally.Settled < enough)
-        {
-            await Task.Delay(20);
-        }
+        await Eventually.HoldsAsync(() => _tally.Settled >= enough);
     }
 
     /// <summary>Stops the callers and waits for the running requests.</summary>

@@ -5,9 +5,6 @@ namespace Waverless.Crash;
 /// <summary>Sends requests to a node that may be killed before it answers.</summary>
 internal static class Requests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-
     /// <summary>
     /// Returns the body of a response with status 200. Null if the node ended before it answered.
     /// </summary>
@@ -28,18 +25,6 @@ internal static class Requests
 
     /// <summary>Repeats a check until nothing is missing. Fails after a timeout.</summary>
     /// <param name="missing">Describes what is missing. Returns null if nothing is.</param>
-    public static async Task UntilNothingIsMissingAsync(Func<Task<string?>> missing)
-    {
-        for (var waited = TimeSpan.Zero; ; waited += Pause)
-        {
-            var what = await missing();
-            if (what is null)
-            {
-                return;
-            }
-
-            Assert.True(waited < Patience, what);
-            await Task.Delay(Pause);
-        }
-    }
+    public static async Task UntilNothingIsMissingAsync(Func<Task<string?>> missing) =>
+        await Eventually.ReadAsync(missing, what => what is null);
 }

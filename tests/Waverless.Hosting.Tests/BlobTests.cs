@@ -79,7 +79,7 @@ public sealed class BlobTests : IDisposable
             Assert.True((await Store(node).CommitAsync(batch, Ct)).IsCommitted);
         }
 
-        await UntilAsync(() => Task.FromResult(Volatile.Read(ref _ran) == 1));
+        await Eventually.HoldsAsync(() => Task.FromResult(Volatile.Read(ref _ran) == 1));
         Assert.NotNull(await Store(node).GetAsync("also", Ct));
         Assert.Equal(2, await ChunksAsync(node));
     }
@@ -312,27 +312,12 @@ public sealed class BlobTests : IDisposable
     /// </summary>
     private static async Task CleanAsync(TestNode node, int chunks)
     {
-        await UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
             await ChunksAsync(node) == chunks
             && await RecordsAsync(node, "blob/x/") == 0
             && await RecordsAsync(node, "blob/o/") == (chunks > 0 ? 1 : 0)
         );
         var maintenance = node.Services.GetRequiredService<IStoreMaintenance>();
         Assert.Equal([], (await maintenance.VerifyAsync(Ct)).Defects);
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        for (var i = 0; i < 1000; i++)
-        {
-            if (await holds())
-            {
-                return;
-            }
-
-            await Task.Delay(10, Ct);
-        }
-
-        Assert.Fail("The condition was not met in time.");
     }
 }

@@ -94,18 +94,11 @@ public sealed class FullVolumeTests
     private static string Key(int number) => $"file_{number:0000}";
 
     /// <summary>Retries, because compactions in the background occupy and return space.</summary>
-    private static async Task UntilCommittedAsync(IKvStore store, KvBatch batch)
-    {
-        for (
-            var attempt = 0;
-            await store.CommitAsync(batch) is { IsCommitted: false } failed;
-            attempt++
-        )
-        {
-            Assert.True(attempt < 3_000, failed.Reason);
-            await Task.Delay(20);
-        }
-    }
+    private static async Task UntilCommittedAsync(IKvStore store, KvBatch batch) =>
+        await Eventually.ReadAsync(
+            async () => await store.CommitAsync(batch),
+            result => result.IsCommitted
+        );
 
     private static byte[] Value(int seed)
     {

@@ -36,7 +36,7 @@ public sealed class NodeBackupTests : IDisposable
         Assert.Empty(Ran());
 
         await TriggersOf(restored).ResumeAsync();
-        await UntilAsync(() => Ran().Count == 2);
+        await Eventually.HoldsAsync(() => Ran().Count == 2);
         Assert.Equal(["jobs_a", "jobs_b"], Ran().Order());
         Assert.Equal(HealthStatus.Healthy, await ReadyAsync(restored));
     }
@@ -59,7 +59,7 @@ public sealed class NodeBackupTests : IDisposable
         await using var again = await StartAsync();
         Assert.False(TriggersOf(again).ArePaused);
         await SetAsync(again, "x");
-        await UntilAsync(() => Ran().Count == 1);
+        await Eventually.HoldsAsync(() => Ran().Count == 1);
     }
 
     [Fact]
@@ -185,15 +185,5 @@ public sealed class NodeBackupTests : IDisposable
     {
         var health = node.Services.GetRequiredService<HealthCheckService>();
         return (await health.CheckHealthAsync(check => check.Tags.Contains("ready"))).Status;
-    }
-
-    private static async Task UntilAsync(Func<bool> holds)
-    {
-        for (var i = 0; i < 1000 && !holds(); i++)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-
-        Assert.True(holds());
     }
 }

@@ -52,11 +52,16 @@ internal sealed class RunningHost : IAsyncDisposable
     /// <summary>Waits until the host has written a text. Fails if the host ends before.</summary>
     public async Task WaitForAsync(string text)
     {
-        while (!Output.Contains(text, StringComparison.Ordinal))
+        await Eventually.HoldsAsync(() =>
         {
+            if (Output.Contains(text, StringComparison.Ordinal))
+            {
+                return true;
+            }
+
             Assert.False(_process.HasExited, Output);
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+            return false;
+        });
     }
 
     /// <summary>Calls a function and returns its response.</summary>

@@ -94,7 +94,9 @@ public sealed class ClusterTests
         }
 
         await using var second = await PostgresHost.StartAsync(database);
-        await WaitAsync(() => second.Shards > 64 && first.Shards + second.Shards == 256);
+        await Eventually.HoldsAsync(() =>
+            second.Shards > 64 && first.Shards + second.Shards == 256
+        );
         for (var i = 0; i < 20; i++)
         {
             Assert.Equal("v", await first.Store($"app{i}").GetTextAsync("k", Ct));
@@ -115,10 +117,9 @@ public sealed class ClusterTests
         await using var host = await PostgresHost.StartAsync(database);
         await host.Store("shop").SetTextAsync("tea", "3", Ct);
         await SqlDatabase.RunAsync(database, "DELETE FROM wv_node");
-        while (await SqlDatabase.CountAsync(database, "wv_node") == 0)
-        {
-            await Task.Delay(20, Ct);
-        }
+        await Eventually.HoldsAsync(async () =>
+            await SqlDatabase.CountAsync(database, "wv_node") != 0
+        );
 
         Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
     }
@@ -138,10 +139,9 @@ public sealed class ClusterTests
             database,
             "UPDATE wv_shard SET epoch = epoch + 2; UPDATE wv_cluster SET version = version + 2"
         );
-        while (Equals(await SqlDatabase.RunAsync(database, epochsOf), epochs))
-        {
-            await Task.Delay(20, Ct);
-        }
+        await Eventually.HoldsAsync(async () =>
+            !Equals(await SqlDatabase.RunAsync(database, epochsOf), epochs)
+        );
 
         Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
     }
@@ -154,7 +154,7 @@ public sealed class ClusterTests
         await WriteAsync(hosts[0], "1");
         hosts.Add(await PostgresHost.StartAsync(database));
         hosts.Add(await PostgresHost.StartAsync(database));
-        await WaitAsync(() => hosts.TrueForAll(host => host.Shards > 30));
+        await Eventually.HoldsAsync(() => hosts.TrueForAll(host => host.Shards > 30));
         await WriteAsync(hosts[2], "2");
         await hosts[0].DisposeAsync();
         await hosts[1].DisposeAsync();
@@ -232,9 +232,9 @@ public sealed class ClusterTests
         );
         Assert.Contains("without a token", token.Message, StringComparison.Ordinal);
         await using var second = await PostgresHost.StartAsync(database);
-        await WaitAsync(() => second.Shards > 64);
+        await Eventually.HoldsAsync(() => second.Shards > 64);
         await nodes.LeaveAsync(second.Node.Id, Ct);
-        await WaitAsync(() => second.Shards == 0 && first.Shards == 256);
+        await Eventually.HoldsAsync(() => second.Shards == 0 && first.Shards == 256);
         await WriteAsync(first, "1");
     }
 
@@ -244,16 +244,6 @@ public sealed class ClusterTests
         {
             var result = await host.Store($"app{i}").SetTextAsync("k", value, Ct);
             Assert.True(result.IsCommitted, result.Reason);
-        }
-    }
-
-    private static async Task WaitAsync(Func<bool> condition)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        timeout.CancelAfter(TimeSpan.FromSeconds(30));
-        while (!condition())
-        {
-            await Task.Delay(20, timeout.Token);
         }
     }
 }

@@ -35,7 +35,7 @@ internal static class SqlDatabase
 
     /// <summary>Waits until a query returns true.</summary>
     public static Task WaitAsync(string connectionString, string sql) =>
-        UntilAsync(async () => await RunAsync(connectionString, sql) is true);
+        Eventually.HoldsAsync(async () => await RunAsync(connectionString, sql) is true);
 
     /// <summary>Waits until an app has a checkpoint, and the entries that it replaces are deleted.</summary>
     public static Task WaitForCheckpointAsync(string connectionString, string app) =>
@@ -48,22 +48,6 @@ internal static class SqlDatabase
             FROM wv_partition p WHERE app = '{app}'
             """
         );
-
-    /// <summary>Waits until a condition holds. The limit only ends a test that would hang.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(
-            TestContext.Current.CancellationToken
-        );
-        timeout.CancelAfter(TimeSpan.FromMinutes(2));
-        while (!await condition())
-        {
-            await Task.Delay(20, timeout.Token);
-        }
-    }
-
-    public static Task UntilAsync(Func<bool> condition) =>
-        UntilAsync(() => Task.FromResult(condition()));
 
     public static Payload Json<T>(T value) =>
         Payload.From(

@@ -147,19 +147,20 @@ public sealed class DirectFailureTests
         Assert.Contains("Use 'commit: immediate'", text, StringComparison.Ordinal);
     }
 
-    private static async Task<HttpResponseMessage> UntilAnsweredAsync(WebNode node, string path)
-    {
-        while (true)
+    private static async Task<HttpResponseMessage> UntilAnsweredAsync(WebNode node, string path) =>
+        await Eventually.FindAsync(async () =>
         {
-            var answer = await node.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
-            if (answer.StatusCode < HttpStatusCode.InternalServerError)
+            var response = await node.Client.GetAsync(
+                path,
+                HttpCompletionOption.ResponseHeadersRead
+            );
+            if (response.StatusCode < HttpStatusCode.InternalServerError)
             {
-                return answer;
+                return response;
             }
 
             // The process may still be ending, and is not restarted immediately.
-            answer.Dispose();
-            await Task.Delay(20);
-        }
-    }
+            response.Dispose();
+            return null;
+        });
 }

@@ -38,11 +38,16 @@ public sealed class DirectStreamTests(DirectNode direct) : IClassFixture<DirectN
         var answering = Client.PostAsync("/tested/upload", content);
 
         // The proxy's connection may keep up to one buffer of data until more follows.
-        while (await UploadedAsync() < (1 << 20) - BufferedMax)
+        await Eventually.HoldsAsync(async () =>
         {
+            if (await UploadedAsync() >= (1 << 20) - BufferedMax)
+            {
+                return true;
+            }
+
             Assert.False(answering.IsCompleted);
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
+            return false;
+        });
 
         first.Release();
         using var answer = await answering;

@@ -36,11 +36,10 @@ public sealed class ProcessRequestTests
         later.Headers.Add("Authorization", "Bearer secret");
         using var accepted = await node.Client.SendAsync(later);
         Assert.Equal(HttpStatusCode.Accepted, accepted.StatusCode);
-        JsonElement run;
-        while (!TryFind(await ReadAsync(node, Invocations), "message", out run))
-        {
-            await Task.Delay(20);
-        }
+        JsonElement run = default;
+        await Eventually.HoldsAsync(async () =>
+            TryFind(await ReadAsync(node, Invocations), "message", out run)
+        );
 
         var id = run.GetProperty("id").GetString();
         var entry = await ReadAsync(node, $"{Invocations}/{id}");

@@ -132,10 +132,9 @@ public sealed class ClusterDeadLetterRoutesTests
             Assert.True(set.IsSuccessStatusCode, await set.Content.ReadAsStringAsync());
         }
 
-        while ((await KeysAsync(cluster.Clients[0])).Distinct().Count() < 2)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(async () =>
+            (await KeysAsync(cluster.Clients[0])).Distinct().Count() >= 2
+        );
 
         return cluster;
     }

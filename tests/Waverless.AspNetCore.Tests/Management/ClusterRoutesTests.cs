@@ -99,20 +99,14 @@ public sealed class ClusterRoutesTests
     private static IEnumerable<string?> Words(JsonElement member, string list) =>
         member.GetProperty(list).EnumerateArray().Select(word => word.GetString());
 
-    private static async Task<JsonElement> SeeAllAsync(HttpClient client, int count)
-    {
-        while (true)
-        {
-            var answer = await GetAsync(client, "/cluster/members");
-            var members = answer.GetProperty("members").EnumerateArray();
-            if (members.Count(m => m.GetProperty("life").GetString() != "0") == count)
-            {
-                return answer;
-            }
-
-            await Task.Delay(20);
-        }
-    }
+    private static async Task<JsonElement> SeeAllAsync(HttpClient client, int count) =>
+        await Eventually.ReadAsync(
+            () => GetAsync(client, "/cluster/members"),
+            view =>
+                view.GetProperty("members")
+                    .EnumerateArray()
+                    .Count(m => m.GetProperty("life").GetString() != "0") == count
+        );
 
     private static async Task<JsonElement> GetAsync(HttpClient client, string path)
     {

@@ -178,7 +178,7 @@ public sealed class JoinRouteTests
     /// <summary>Waits until exactly the given nodes own partitions, as seen by one node.</summary>
     private static async Task UntilHomesAsync(HttpClient client, int[] expected)
     {
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var answer = await client.GetAsync($"{Api}/placement");
             var placement = await answer.JsonAsync();
@@ -186,12 +186,7 @@ public sealed class JoinRouteTests
                 .GetProperty("nodes")
                 .EnumerateArray()
                 .Select(node => node.GetProperty("node").GetInt32());
-            if (placement.GetProperty("due").GetInt32() == 0 && homes.SequenceEqual(expected))
-            {
-                return;
-            }
-
-            await Task.Delay(20);
-        }
+            return placement.GetProperty("due").GetInt32() == 0 && homes.SequenceEqual(expected);
+        });
     }
 }

@@ -31,10 +31,7 @@ public sealed class LeaveRouteTests
         foreach (var client in cluster.Clients)
         {
             // The other nodes receive the new placement map a moment later.
-            while (await HomesAsync(client) is not [2])
-            {
-                await Task.Delay(20);
-            }
+            await Eventually.HoldsAsync(async () => await HomesAsync(client) is [2]);
         }
 
         await StopAsync(cluster, 3);
@@ -91,10 +88,7 @@ public sealed class LeaveRouteTests
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
         await PostAsync(cluster.Clients[0], "leave?node=3");
         await cluster.RestartAsync(3);
-        while (await HomesAsync(cluster.Clients[0]) is not [2, 3])
-        {
-            await Task.Delay(20);
-        }
+        await Eventually.HoldsAsync(async () => await HomesAsync(cluster.Clients[0]) is [2, 3]);
     }
 
     [Fact]
@@ -138,10 +132,9 @@ public sealed class LeaveRouteTests
 
         // On a busy machine, the goodbye message may be lost. The other nodes then detect the
         // missing node.
-        while (await StateOfAsync(cluster.Clients[0], node) is not ("left" or "out"))
-        {
-            await Task.Delay(20);
-        }
+        await Eventually.HoldsAsync(async () =>
+            await StateOfAsync(cluster.Clients[0], node) is "left" or "out"
+        );
     }
 
     private static async Task<string?> StateOfAsync(HttpClient client, int node)
@@ -155,22 +148,16 @@ public sealed class LeaveRouteTests
             .GetString();
     }
 
-    private static async Task<string> PlacementAsync(HttpClient client)
-    {
-        while (true)
-        {
-            using var answer = await client.GetAsync($"{Api}/placement");
-            var text = await answer.Content.ReadAsStringAsync();
-
-            // At first, each node has a map that it has calculated itself.
-            if (!text.Contains("\"epoch\":0,", StringComparison.Ordinal))
+    private static async Task<string> PlacementAsync(HttpClient client) =>
+        await Eventually.ReadAsync(
+            async () =>
             {
-                return text;
-            }
-
-            await Task.Delay(20);
-        }
-    }
+                using var response = await client.GetAsync($"{Api}/placement");
+                return await response.Content.ReadAsStringAsync();
+            },
+            // At first, each node has a map that it has calculated itself.
+            text => !text.Contains("\"epoch\":0,", StringComparison.Ordinal)
+        );
 
     /// <summary>Returns the ids of the nodes that own partitions.</summary>
     private static async Task<int[]> HomesAsync(HttpClient client)

@@ -227,10 +227,7 @@ public sealed class ReplayRoutesTests
         };
         request.Headers.Add("Prefer", preference);
         using var answer = await node.Client.SendAsync(request);
-        while (await CountAsync(node, "shop/count") == 0)
-        {
-            await Task.Delay(20);
-        }
+        await Eventually.HoldsAsync(async () => await CountAsync(node, "shop/count") != 0);
 
         var id = await IdOfAsync(node, "shop/count");
         var dry = await ReplayAsync(node, $"/{id}/replay?dryRun=true");

@@ -99,10 +99,9 @@ public sealed class TriggerRoutesTests
     /// </summary>
     private static async Task UntilAsync(HttpClient client, List<string> expected)
     {
-        while (!(await AskAsync(client, "triggers")).SequenceEqual(expected))
-        {
-            await Task.Delay(20);
-        }
+        await Eventually.HoldsAsync(async () =>
+            (await AskAsync(client, "triggers")).SequenceEqual(expected)
+        );
     }
 
     private static Task<List<string>> AskAsync(HttpClient client, string path) =>

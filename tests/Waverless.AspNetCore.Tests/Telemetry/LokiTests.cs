@@ -56,10 +56,7 @@ public sealed class LokiTests
         await using var node = await StartAsync(loki.Address);
 
         await node.Client.GetStringAsync("/app/say");
-        while (loki.Requests.IsEmpty)
-        {
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(() => !loki.Requests.IsEmpty);
 
         Assert.True(refusals > 2);
         Assert.Single(
@@ -213,10 +210,7 @@ public sealed class LokiTests
 
         // An error in the configuration is logged once.
         queue.TryAdd(Entry(2));
-        while (Volatile.Read(ref asked) < 2 * tries)
-        {
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(() => Volatile.Read(ref asked) >= 2 * tries);
 
         Assert.Contains($"{status}", Assert.Single(log.Lines), StringComparison.Ordinal);
     }

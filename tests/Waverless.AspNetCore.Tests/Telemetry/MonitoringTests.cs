@@ -155,24 +155,17 @@ public sealed partial class MonitoringTests : IDisposable
     /// </summary>
     private static async Task<List<string>> AlertsAsync(Prometheus prometheus)
     {
-        while (true)
-        {
-            var groups = (await prometheus.AskAsync("rules")).GetProperty("groups");
-            var rules = groups
-                .EnumerateArray()
-                .SelectMany(group => group.GetProperty("rules").EnumerateArray())
-                .ToList();
-            if (rules.TrueForAll(rule => rule.GetProperty("health").GetString() != "unknown"))
-            {
-                Assert.All(
-                    rules,
-                    rule => Assert.Equal("ok", rule.GetProperty("health").GetString())
-                );
-                return [.. rules.Select(rule => rule.GetProperty("query").GetString()!)];
-            }
-
-            await Task.Delay(100);
-        }
+        var rules = await Eventually.ReadAsync(
+            async () =>
+                (await prometheus.AskAsync("rules"))
+                    .GetProperty("groups")
+                    .EnumerateArray()
+                    .SelectMany(group => group.GetProperty("rules").EnumerateArray())
+                    .ToList(),
+            all => all.TrueForAll(rule => rule.GetProperty("health").GetString() != "unknown")
+        );
+        Assert.All(rules, rule => Assert.Equal("ok", rule.GetProperty("health").GetString()));
+        return [.. rules.Select(rule => rule.GetProperty("query").GetString()!)];
     }
 
     private static IEnumerable<string> Panels() =>

@@ -55,20 +55,20 @@ internal sealed class Prometheus : IAsyncDisposable
     /// </summary>
     public async Task<JsonElement> AskAsync(string path)
     {
-        while (true)
+        var text = await Eventually.FindAsync(async () =>
         {
             Assert.False(_process.HasExited, "prometheus has exited");
             try
             {
-                var answer = await _client.GetStringAsync(path);
-                return JsonDocument.Parse(answer).RootElement.GetProperty("data");
+                return await _client.GetStringAsync(path);
             }
             catch (HttpRequestException e)
                 when (e.StatusCode is null or >= (System.Net.HttpStatusCode)500)
             {
-                await Task.Delay(100);
+                return null;
             }
-        }
+        });
+        return JsonDocument.Parse(text).RootElement.GetProperty("data");
     }
 
     /// <summary>Returns the series that a query results in.</summary>

@@ -7,8 +7,6 @@ namespace Waverless.AspNetCore.Telemetry;
 /// <summary>The metrics of a node by series.</summary>
 internal sealed partial class Scrape
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromMinutes(1);
-
     private readonly List<(string Name, Dictionary<string, string> Labels, double Value)> _series;
 
     private Scrape(string text) =>
@@ -34,20 +32,8 @@ internal sealed partial class Scrape
     /// Reads the metrics repeatedly until a condition is met, or for one minute. Returns the last
     /// result. The exporter caches its answers for up to 300 ms.
     /// </summary>
-    public static async Task<Scrape> UntilAsync(HttpClient node, Func<Scrape, bool> holds)
-    {
-        var began = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            var scrape = await OfAsync(node);
-            if (holds(scrape) || Stopwatch.GetElapsedTime(began) > _patience)
-            {
-                return scrape;
-            }
-
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
-    }
+    public static async Task<Scrape> UntilAsync(HttpClient node, Func<Scrape, bool> holds) =>
+        await Eventually.ReadAsync(() => OfAsync(node), holds);
 
     /// <summary>
     /// Returns the sum of the series with the given labels. Null if there are none.

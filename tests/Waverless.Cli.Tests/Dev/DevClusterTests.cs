@@ -33,10 +33,7 @@ public sealed class DevClusterTests
 
         await tool.KillAsync();
 
-        while (below.Any(IsAlive))
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(() => !below.Any(IsAlive));
     }
 
     /// <summary>Runs a command and waits until node 2 has reached a state.</summary>
@@ -56,20 +53,15 @@ public sealed class DevClusterTests
     private static async Task UntilSeenAsync(int port, bool isAlive)
     {
         var node = new ToolSession { Node = new Uri($"http://127.0.0.1:{port}") };
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             var members = (await node.RunAsync("nodes", "--json")).Ends(ExitCode.Ok).Json;
             var alive = members
                 .GetProperty("nodes")
                 .EnumerateArray()
                 .Count(one => one.GetProperty("state").GetString() == "alive");
-            if (alive == 2 == isAlive)
-            {
-                return;
-            }
-
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+            return alive == 2 == isAlive;
+        });
     }
 
     private static IEnumerable<int> Below(int parent) =>

@@ -193,18 +193,13 @@ public sealed class DevCommandTests
 
     private static async Task UntilGetAnswersAsync(DevSession dev, HttpStatusCode expected)
     {
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var answer = await dev.Http.GetAsync(
                 "fn2/fn2",
                 TestContext.Current.CancellationToken
             );
-            if (answer.StatusCode == expected)
-            {
-                return;
-            }
-
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
+            return answer.StatusCode == expected;
+        });
     }
 }

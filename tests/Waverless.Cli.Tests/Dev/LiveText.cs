@@ -5,7 +5,6 @@ namespace Waverless.Cli.Dev;
 /// <summary>Output of a running command.</summary>
 internal sealed class LiveText : TextWriter
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private readonly Lock _gate = new();
     private readonly StringBuilder _text = new();
 
@@ -38,22 +37,10 @@ internal sealed class LiveText : TextWriter
     }
 
     /// <summary>Waits until the output contains a text, and returns all output.</summary>
-    public async Task<string> UntilAsync(string expected)
-    {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(
-            TestContext.Current.CancellationToken
+    public async Task<string> UntilAsync(string expected) =>
+        await Eventually.ReadAsync(
+            () => Task.FromResult(ToString()),
+            text => text.Contains(expected, StringComparison.Ordinal),
+            $"'{expected}' is printed"
         );
-        end.CancelAfter(Patience);
-        while (true)
-        {
-            var text = ToString();
-            if (text.Contains(expected, StringComparison.Ordinal))
-            {
-                return text;
-            }
-
-            Assert.False(end.IsCancellationRequested, $"'{expected}' was not printed:\n{text}");
-            await Task.Delay(20, CancellationToken.None);
-        }
-    }
 }

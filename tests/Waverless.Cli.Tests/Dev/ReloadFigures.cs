@@ -35,11 +35,8 @@ public sealed class ReloadFigures(ITestOutputHelper output)
             var changed = text.Replace("hello ", $"round{round} ", StringComparison.Ordinal);
             await File.WriteAllTextAsync(source, changed, TestContext.Current.CancellationToken);
             var saved = Stopwatch.GetTimestamp();
-            long seen;
-            while (!_seen.TryGetValue($"round{round} world", out seen))
-            {
-                await Task.Delay(1, TestContext.Current.CancellationToken);
-            }
+            long seen = 0;
+            await Eventually.HoldsAsync(() => _seen.TryGetValue($"round{round} world", out seen));
 
             times.Add(Stopwatch.GetElapsedTime(saved, seen).TotalMilliseconds);
         }

@@ -66,23 +66,28 @@ public sealed class TutorialTests(PackedTool packed)
                 StringComparison.Ordinal
             )
         );
-        while (!_output.Matches(shown, terminal.Said))
+        await Eventually.HoldsAsync(() =>
         {
+            if (_output.Matches(shown, terminal.Said))
+            {
+                return true;
+            }
+
             Assert.False(terminal.HasEnded, $"{block.Text}\n{terminal.Said}");
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+            return false;
+        });
 
         return terminal;
     }
 
     private async Task RunAsync(Shell shell, TutorialBlock block, string shown)
     {
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             var (output, isGood) = await shell.RunAsync(_output.Translate(block.Text));
             if (isGood && _output.Matches(shown, output))
             {
-                return;
+                return true;
             }
 
             // Changes are reloaded quickly, but not before the next command runs. The note "until"
@@ -91,8 +96,8 @@ public sealed class TutorialTests(PackedTool packed)
                 block.Notes is ["until"],
                 $"{block.Text}\nexpected output:\n{shown}\nactual output:\n{output}"
             );
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+            return false;
+        });
     }
 
     private static bool HasPython() =>

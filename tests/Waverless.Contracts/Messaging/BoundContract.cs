@@ -93,20 +93,18 @@ public abstract class BoundContract : TransportContract
     }
 
     /// <summary>Waits until the other side has noticed that streams have ended.</summary>
-    private async Task UntilOpenAsync()
-    {
-        while (true)
+    private async Task UntilOpenAsync() =>
+        await Eventually.HoldsAsync(async () =>
         {
             try
             {
                 await using var stream = await One.ConnectAsync(Two.Local, 3, default);
-                return;
+                return true;
             }
             catch (TransportStreamException e)
             {
                 Assert.Equal(TransportErrorCode.Overloaded, e.Error.Code);
-                await Task.Delay(10);
+                return false;
             }
-        }
-    }
+        });
 }

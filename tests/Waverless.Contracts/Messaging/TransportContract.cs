@@ -90,21 +90,20 @@ public abstract class TransportContract : IAsyncLifetime
     protected async Task<long> AskUntilAnsweredAsync(NodeAddress to, long number)
     {
         using var patience = new CancellationTokenSource(Patience);
-        while (true)
-        {
-            using var reply = await One.SendAsync(
-                to,
-                new TransportMessage(Kind, Bytes.Of(number)),
-                patience.Token
-            );
-            if (reply.Error is null)
+        var echoed = await Eventually.ReadAsync(
+            async () =>
             {
-                return Bytes.Number(reply.Body);
-            }
-
-            Assert.NotEqual(TransportErrorCode.Cancelled, reply.Error.Code);
-            await Task.Delay(10, patience.Token);
-        }
+                using var reply = await One.SendAsync(
+                    to,
+                    new TransportMessage(Kind, Bytes.Of(number)),
+                    patience.Token
+                );
+                Assert.NotEqual(TransportErrorCode.Cancelled, reply.Error?.Code);
+                return reply.Error is null ? Bytes.Number(reply.Body) : default(long?);
+            },
+            result => result is not null
+        );
+        return echoed!.Value;
     }
 
     protected static TransportMessage Message(byte[] body, ushort kind = Kind) =>

@@ -57,17 +57,13 @@ public sealed class Site : IAsyncLifetime
     /// <summary>Waits until a response of the management API contains a text.</summary>
     internal async Task UntilAsync(string path, string text)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var address = "/_waverless/api/v1/" + path;
-        while (
-            !(await Client.GetStringAsync(address, patience.Token)).Contains(
+        await Eventually.HoldsAsync(async () =>
+            (await Client.GetStringAsync(address, TestContext.Current.CancellationToken)).Contains(
                 text,
                 StringComparison.Ordinal
             )
-        )
-        {
-            await Task.Delay(20, patience.Token);
-        }
+        );
     }
 
     /// <summary>Opens a view. Skips the test if no browser is installed.</summary>

@@ -29,11 +29,7 @@ public sealed class LiveListTests(Site site)
         Assert.Equal(pointedAt, await first.GetAttributeAsync("href"));
 
         await (byKey ? tab.Button("Pause").FocusAsync() : tab.Page.Mouse.MoveAsync(0, 0));
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (await first.GetAttributeAsync("href") == pointedAt)
-        {
-            await Task.Delay(50, patience.Token);
-        }
+        await Eventually.HoldsAsync(async () => await first.GetAttributeAsync("href") != pointedAt);
 
         tab.AssertCalm();
     }

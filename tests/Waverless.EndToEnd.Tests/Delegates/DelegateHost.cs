@@ -85,18 +85,12 @@ internal sealed class DelegateHost : IAsyncDisposable
     /// <summary>Waits for a dead letter of an app.</summary>
     public async Task<DeadLetter> DeadLetterAsync(string app)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var letters = Services.GetRequiredService<IDeadLetters>();
-        while (true)
-        {
-            var page = await letters.ListAsync(new DeadLetterQuery { App = app }, patience.Token);
-            if (page.Letters.Count > 0)
-            {
-                return page.Letters[0];
-            }
-
-            await Task.Delay(5, patience.Token);
-        }
+        var found = await Eventually.ReadAsync(
+            async () => await letters.ListAsync(new DeadLetterQuery { App = app }),
+            page => page.Letters.Count > 0
+        );
+        return found.Letters[0];
     }
 
     public async ValueTask DisposeAsync()

@@ -19,12 +19,8 @@ public sealed class GuideTests
         using var price = await host.Client.PostAsJsonAsync("/text/price", new { item = "tea" });
         using var pair = await host.Client.PostAsJsonAsync("/text/pair", new { item = "tea" });
         await host.Store("text").SetTextAsync("text_7", "");
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var seen = host.Services.GetRequiredService<Seen>();
-        while (!seen.Ids.Any())
-        {
-            await Task.Delay(5, patience.Token);
-        }
+        await Eventually.HoldsAsync(() => seen.Ids.Any());
 
         Assert.Equal("TEA", await upper.Content.ReadAsStringAsync());
         Assert.Equal(

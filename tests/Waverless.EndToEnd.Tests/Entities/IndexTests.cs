@@ -163,10 +163,7 @@ public sealed class IndexTests
         var store = host.Store("shop");
 
         await store.SaveAsync(new Item("a", 1, "g", 1), TimeSpan.FromMilliseconds(1));
-        while (await store.GetAsync(Item.KeyOf("a", 1)) is not null)
-        {
-            await Task.Delay(1);
-        }
+        await Eventually.HoldsAsync(async () => await store.GetAsync(Item.KeyOf("a", 1)) is null);
 
         Assert.Equal(0, await store.Query<Item>().Where(Item.By.Group == "g").CountAsync());
     }
@@ -188,10 +185,7 @@ public sealed class IndexTests
 
         await store.SaveAsync(new Item("a", 1, "g", 1));
         await store.SetTextAsync("end", "");
-        while (keys.Count < 3)
-        {
-            await Task.Delay(1);
-        }
+        await Eventually.HoldsAsync(() => keys.Count >= 3);
 
         Assert.Equal(["end", "item_a_1", "price"], keys.Order(StringComparer.Ordinal));
     }

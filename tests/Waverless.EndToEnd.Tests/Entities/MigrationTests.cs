@@ -46,10 +46,7 @@ public sealed class MigrationTests
                     Enumerable.Range(0, 450),
                     (batch, id) => batch.Set($"person_{id}", Encode(id))
                 );
-                while (Volatile.Read(ref started) < 450)
-                {
-                    await Task.Delay(1);
-                }
+                await Eventually.HoldsAsync(() => Volatile.Read(ref started) >= 450);
 
                 // Stops in the second of three commits.
                 using var crash = new CancellationTokenSource();
@@ -62,10 +59,7 @@ public sealed class MigrationTests
             (Person.OnConvert, Person.Converted) = (null, 0);
             await using var again = await StartAsync(w => w.AddMigration<Person>("shop"));
             var people = again.Store("shop");
-            while (await people.GetTextAsync(State) != Migrated)
-            {
-                await Task.Delay(1);
-            }
+            await Eventually.HoldsAsync(async () => await people.GetTextAsync(State) == Migrated);
 
             Assert.Equal(250, Person.Converted);
             var last = await people.GetTextAsync("person_449");

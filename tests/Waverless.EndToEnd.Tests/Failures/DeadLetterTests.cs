@@ -49,21 +49,15 @@ public sealed class DeadLetterTests
         return JsonDocument.Parse(text).RootElement;
     }
 
-    private static async Task<JsonElement> ListAsync(LiveNode node, string query, int count)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (true)
-        {
-            using var answer = await node.Client.GetAsync(Path + query, patience.Token);
-            var list = await JsonAsync(answer);
-            if (list.GetProperty("deadLetters").GetArrayLength() == count)
+    private static async Task<JsonElement> ListAsync(LiveNode node, string query, int count) =>
+        await Eventually.ReadAsync(
+            async () =>
             {
-                return list;
-            }
-
-            await Task.Delay(20, patience.Token);
-        }
-    }
+                using var response = await node.Client.GetAsync(Path + query);
+                return await JsonAsync(response);
+            },
+            list => list.GetProperty("deadLetters").GetArrayLength() == count
+        );
 
     [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]

@@ -67,11 +67,7 @@ public sealed class WindowTests
         });
 
         Assert.Equal("added", await node.TextAsync("lines/add"));
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (await node.TextAsync("lines/count") != "100")
-        {
-            await Task.Delay(20, patience.Token);
-        }
+        await Eventually.HoldsAsync(async () => await node.TextAsync("lines/count") == "100");
 
         Assert.Equal(10, failedOnce.Count);
         Assert.Equal(110, windows.Sum());

@@ -42,13 +42,15 @@ internal sealed class GuideHost : IAsyncDisposable
     public async Task<string> TextAsync(string app, string key)
     {
         var text = default(string);
-        await UntilAsync(async () => (text = await Store(app).GetTextAsync(key)) is not null);
+        await Eventually.HoldsAsync(async () =>
+            (text = await Store(app).GetTextAsync(key)) is not null
+        );
         return text!;
     }
 
     /// <summary>Waits until an app has the given number of dead letters.</summary>
     public Task DeadLettersAsync(string app, int count) =>
-        UntilAsync(async () =>
+        Eventually.HoldsAsync(async () =>
         {
             var letters = Services.GetRequiredService<IDeadLetters>();
             var page = await letters.ListAsync(new DeadLetterQuery { App = app });
@@ -59,14 +61,5 @@ internal sealed class GuideHost : IAsyncDisposable
     {
         await _host.StopAsync();
         _host.Dispose();
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!await condition())
-        {
-            await Task.Delay(5, patience.Token);
-        }
     }
 }

@@ -123,17 +123,11 @@ internal sealed class LiveNode : IAsyncDisposable
     /// <summary>Calls a function until it returns a status code.</summary>
     public async Task UntilAsync(int status, string function, string payload = "")
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var answer = await CallAsync(function, payload);
-            if ((int)answer.StatusCode == status)
-            {
-                return;
-            }
-
-            await Task.Delay(10, patience.Token);
-        }
+            return (int)answer.StatusCode == status;
+        });
     }
 
     public async ValueTask DisposeAsync()

@@ -118,24 +118,16 @@ public sealed class AsyncCallTests : IDisposable
     private static async Task UntilTotalAsync(LiveNode node, params string[] deposits)
     {
         var store = node.Services.GetRequiredKeyedService<IKvStore>("bank");
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var total = "";
-        while (total.Length < deposits.Length)
-        {
-            await Task.Delay(10, patience.Token);
-            total = await store.GetTextAsync("total", patience.Token) ?? "";
-        }
-
+        var total = await Eventually.ReadAsync(
+            async () => await store.GetTextAsync("total") ?? "",
+            text => text.Length >= deposits.Length
+        );
         Assert.Equal(deposits, total.Select(one => $"{one}").Order());
     }
 
     private async Task UntilRunsAsync(int runs)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (_bank.Runs < runs)
-        {
-            await Task.Delay(10, patience.Token);
-        }
+        await Eventually.HoldsAsync(() => _bank.Runs >= runs);
 
         Assert.Equal(runs, _bank.Runs);
     }

@@ -35,16 +35,16 @@ public sealed class TimerTests : IDisposable
                     .Set("key_soon", "v"u8, TimeSpan.FromMilliseconds(200))
                     .Set("key_later", "v"u8, later)
             );
-            await UntilAsync(() => _fired.Count(firing => firing.Name == "often") >= 3);
-            await UntilAsync(() => _expired.Contains("key_soon"));
+            await Eventually.HoldsAsync(() => _fired.Count(firing => firing.Name == "often") >= 3);
+            await Eventually.HoldsAsync(() => _expired.Contains("key_soon"));
             await timers.DeleteAsync("often");
             await host.StopAsync();
         }
 
         using (var host = await StartAsync())
         {
-            await UntilAsync(() => _fired.Any(firing => firing.Name == "later"));
-            await UntilAsync(() => _expired.Contains("key_later"));
+            await Eventually.HoldsAsync(() => _fired.Any(firing => firing.Name == "later"));
+            await Eventually.HoldsAsync(() => _expired.Contains("key_later"));
             var timers = host.Services.GetRequiredKeyedService<ITimers>("app");
             Assert.Equal(["tick"], (await timers.ListAsync()).Select(state => state.Timer.Name));
             await host.StopAsync();
@@ -57,15 +57,6 @@ public sealed class TimerTests : IDisposable
 
     /// <inheritdoc />
     public void Dispose() => _data.Delete(recursive: true);
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!condition())
-        {
-            await Task.Delay(10, patience.Token);
-        }
-    }
 
     private async Task<IHost> StartAsync()
     {

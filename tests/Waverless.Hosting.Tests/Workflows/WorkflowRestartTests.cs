@@ -73,16 +73,11 @@ public sealed class WorkflowRestartTests
 
     private static async Task UntilAsync(TestNode node, string waitsFor)
     {
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             var workflow = await Workflows(node).FindAsync("app/flow", "1", Ct);
-            if (workflow!.WaitsFor.Any(wait => wait.Contains(waitsFor)))
-            {
-                return;
-            }
-
-            await Task.Delay(5, Ct);
-        }
+            return workflow!.WaitsFor.Any(wait => wait.Contains(waitsFor));
+        });
     }
 
     private static IWorkflows Workflows(TestNode node) =>

@@ -230,7 +230,7 @@ public sealed class DataSourceTests
             server.ConnectionString,
             "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'app'"
         );
-        await SqlDatabase.UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
             (await host.CallAsync("shop/sql", new SqlFunction.Input("SELECT 2"))).IsCompleted
         );
         Assert.Equal("SELECT 2", await host.Store("shop").GetTextAsync("last", Ct));

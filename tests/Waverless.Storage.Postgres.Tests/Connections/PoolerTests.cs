@@ -183,7 +183,7 @@ public sealed class PoolerTests
                 Process.Start(Program, ["-q", .. user, settings]),
                 $"{server.ConnectionString};Port={port};Database={database}"
             );
-            await SqlDatabase.UntilAsync(() =>
+            await Eventually.HoldsAsync(() =>
                 File.Exists(Path.Combine(server.Folder, $".s.PGSQL.{port}"))
             );
             return pooler;

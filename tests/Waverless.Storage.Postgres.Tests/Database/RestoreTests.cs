@@ -69,7 +69,7 @@ public sealed class RestoreTests
             Assert.True(host.Node.Triggers.ArePaused);
             Assert.Empty(_mails);
             await host.Services.GetRequiredService<ITriggerSwitch>().ResumeAsync(Ct);
-            await SqlDatabase.UntilAsync(() => !_mails.IsEmpty);
+            await Eventually.HoldsAsync(() => !_mails.IsEmpty);
         }
 
         await using var last = await StartAsync(database);
@@ -116,7 +116,7 @@ public sealed class RestoreTests
         await running.Store("shop").SetTextAsync("doc", "b", Ct);
 
         // The restore can be the victim of a deadlock with a lease renewal.
-        await SqlDatabase.UntilAsync(() =>
+        await Eventually.HoldsAsync(() =>
             Record.Exception(() => SharedServer.Server.Restore(dump, name)) is null
         );
         Assert.Contains(

@@ -76,7 +76,7 @@ public sealed class ErrorTests
         );
         var starting = Task.Run(() => PostgresHost.StartAsync($"{database};Username={role}"), Ct);
         var log = Path.Combine(SharedServer.Server.Folder, "log");
-        await SqlDatabase.UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
             (await File.ReadAllTextAsync(log, Ct)).Contains(
                 $"connections for role \"{role}\"",
                 StringComparison.Ordinal

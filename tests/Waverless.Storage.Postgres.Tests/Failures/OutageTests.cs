@@ -52,7 +52,7 @@ public sealed class OutageTests
         var (writes, reads) = (Writes(), Reads(job));
 
         // Requests can fail while partitions move to the second host.
-        await SqlDatabase.UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
             (await FindAsync(hosts, writes, status => status >= 300 && status != 409)).Count == 0
         );
 

@@ -63,7 +63,7 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
 
     /// <summary>Waits until the response to a request contains a text.</summary>
     public Task UntilAsync(string line, string text) =>
-        SqlDatabase.UntilAsync(async () =>
+        Eventually.HoldsAsync(async () =>
             (await SendAsync(line)).Body.Contains(text, StringComparison.Ordinal)
         );
 

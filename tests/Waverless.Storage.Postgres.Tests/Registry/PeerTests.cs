@@ -135,7 +135,7 @@ public sealed class PeerTests
                 await WaitUntilNotLiveAsync(host),
                 StringComparison.Ordinal
             );
-            await SqlDatabase.UntilAsync(() =>
+            await Eventually.HoldsAsync(() =>
                 Task.FromResult(!host.Node.Cluster!.Homes.IsServed(new PartitionId("shop", 0)))
             );
         }
@@ -152,7 +152,7 @@ public sealed class PeerTests
         await replaced.Store("shop").SetTextAsync("tea", "3", Ct);
         await using var other = await PostgresHost.StartAsync(database);
         replaced.Node.Cluster!.Leases!.Evict(DataAlert.IdTaken(replaced.Node.Id));
-        await SqlDatabase.UntilAsync(() => other.Shards == 256);
+        await Eventually.HoldsAsync(() => other.Shards == 256);
         Assert.Equal("3", await other.Store("shop").GetTextAsync("tea", Ct));
     }
 
@@ -183,7 +183,7 @@ public sealed class PeerTests
     {
         Task<HealthCheckResult> CheckAsync() =>
             new NodeLiveCheck(host.Node).CheckHealthAsync(new(), Ct);
-        await SqlDatabase.UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
             (await CheckAsync()).Status == HealthStatus.Unhealthy
         );
         return (await CheckAsync()).Description;

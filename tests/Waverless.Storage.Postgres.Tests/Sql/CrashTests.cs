@@ -40,10 +40,9 @@ public sealed class CrashTests : IDisposable
         {
             await using var killed = await StartAsync();
             var clients = PlaceOrdersAsync(killed, int.MaxValue);
-            while (_placed < round * OrdersPerRound && !clients.IsCompleted)
-            {
-                await Task.Delay(5, TestContext.Current.CancellationToken);
-            }
+            await Eventually.HoldsAsync(() =>
+                _placed >= round * OrdersPerRound || clients.IsCompleted
+            );
 
             await killed.Host.KillAsync();
             await clients;
@@ -58,10 +57,9 @@ public sealed class CrashTests : IDisposable
             1_000_000 - _last,
             await CountAsync("SELECT \"Stock\"::bigint FROM \"Items\" WHERE \"Id\" = 'tea'")
         );
-        while (await CountAsync("SELECT count(DISTINCT \"Order\") FROM \"Mails\"") < _last)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(async () =>
+            await CountAsync("SELECT count(DISTINCT \"Order\") FROM \"Mails\"") >= _last
+        );
 
         Assert.Equal(_last, await CountAsync("SELECT count(*) FROM \"Mails\""));
     }

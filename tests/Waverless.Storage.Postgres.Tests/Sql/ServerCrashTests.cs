@@ -43,10 +43,9 @@ public sealed class ServerCrashTests
         var clients = Task.WhenAll(Enumerable.Range(0, Clients).Select(PlaceAsync));
         for (var crash = 1; crash <= FullRun.Choose(1, 2); crash++)
         {
-            while (placed < crash * Clients * OrdersPerClient / 3 && !clients.IsFaulted)
-            {
-                await Task.Delay(5, TestContext.Current.CancellationToken);
-            }
+            await Eventually.HoldsAsync(() =>
+                placed >= crash * Clients * OrdersPerClient / 3 || clients.IsFaulted
+            );
 
             server.Stop();
             server.StartAgain();
@@ -64,10 +63,7 @@ public sealed class ServerCrashTests
             for (var i = 0; i < OrdersPerClient; i++)
             {
                 var id = (client * OrdersPerClient) + i;
-                while (!await IsPlacedAsync(id))
-                {
-                    await Task.Delay(20, TestContext.Current.CancellationToken);
-                }
+                await Eventually.HoldsAsync(async () => await IsPlacedAsync(id));
 
                 Interlocked.Increment(ref placed);
             }

@@ -125,10 +125,9 @@ public sealed class TransactionTests : IAsyncDisposable
         var (last, hasMoved) = (0, false);
         var clients = apps.Select(PlaceAsync).ToList();
         await using var second = await PostgresHost.StartAsync(_database, AddOrders);
-        while (second.Shards < 100 || _host.Shards + second.Shards < 256)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(() =>
+            second.Shards >= 100 && _host.Shards + second.Shards >= 256
+        );
 
         Volatile.Write(ref hasMoved, true);
         await Task.WhenAll(clients);
@@ -404,10 +403,7 @@ public sealed class TransactionTests : IAsyncDisposable
     /// <summary>Waits until the mails exist, and checks that there is one for each order.</summary>
     private async Task AssertMailedAsync(params int[] ids)
     {
-        while (await CountAsync("mails") < ids.Length)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await Eventually.HoldsAsync(async () => await CountAsync("mails") >= ids.Length);
 
         var sent = await SqlDatabase.RunAsync(
             _database,

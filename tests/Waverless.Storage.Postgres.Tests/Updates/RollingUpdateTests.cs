@@ -43,7 +43,9 @@ public sealed class RollingUpdateTests : IAsyncDisposable
             var end = new TaskCompletionSource();
             users.Enqueue(new User(host, version, end, UseAsync(host, version, end.Task)));
             var enough = rounds + 30;
-            await UntilAsync(() => rounds >= enough || users.Any(u => u.Calls.IsFaulted));
+            await Eventually.HoldsAsync(() =>
+                rounds >= enough || users.Any(u => u.Calls.IsFaulted)
+            );
             if (users.Count > 2)
             {
                 await StopAsync(await EndUserAsync());
@@ -62,7 +64,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         Assert.Equal(rounds, await SqlDatabase.CountAsync(_database, "payments"));
         Assert.Equal(0, await last.CountDeadLettersAsync());
         var (restored, removed) = (await CountAsync("tick_1"), await CountAsync("tick_2"));
-        await UntilAsync(async () => await CountAsync("tick_1") > restored + 1);
+        await Eventually.HoldsAsync(async () => await CountAsync("tick_1") > restored + 1);
         Assert.True(removed > 0, "the timer of version 2 never ran");
         Assert.Equal(removed, await CountAsync("tick_2"));
         Assert.Equal(HealthStatus.Healthy, (await last.HealthAsync()).Status);
@@ -135,12 +137,12 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         var (running, moved) = (new TaskCompletionSource(), new TaskCompletionSource());
         await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");
         var old = await StartAsync(waverless => Add(waverless, "a"));
-        await UntilAsync(() => old.Serves("hotel"));
+        await Eventually.HoldsAsync(() => old.Serves("hotel"));
 
         var call = old.CompleteAsync("hotel/pay");
-        await UntilAsync(() => running.Task.IsCompleted);
+        await Eventually.HoldsAsync(() => running.Task.IsCompleted);
         var updated = await StartAsync(waverless => Add(waverless, "b"));
-        await UntilAsync(() => updated.Serves("hotel"));
+        await Eventually.HoldsAsync(() => updated.Serves("hotel"));
         moved.SetResult();
 
         Assert.Equal("b", await call);
@@ -186,15 +188,15 @@ public sealed class RollingUpdateTests : IAsyncDisposable
     {
         var old = await StartAsync(waverless => Add(waverless, "a"));
         await old.CompleteAsync("hotel/begin");
-        await UntilAsync(async () => await old.CountAsync("hotel", "step") == 1);
+        await Eventually.HoldsAsync(async () => await old.CountAsync("hotel", "step") == 1);
         var updated = await StartAsync(waverless => Add(waverless, "b"));
-        await UntilAsync(() => updated.Serves("hotel"));
+        await Eventually.HoldsAsync(() => updated.Serves("hotel"));
         Assert.NotEqual(VersionOf(old), VersionOf(updated));
 
         await old
             .Services.GetRequiredService<IWorkflows>()
             .RaiseEventAsync("hotel/stay", "w", "go", "1"u8.ToArray(), ct: Ct);
-        await UntilAsync(async () => await old.CountAsync("hotel", "step") == 2);
+        await Eventually.HoldsAsync(async () => await old.CountAsync("hotel", "step") == 2);
         Assert.Equal("a", await old.Store("hotel").GetTextAsync("step1", Ct));
         Assert.Equal("ab", await old.Store("hotel").GetTextAsync("step2", Ct));
 
@@ -253,7 +255,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
                 )
         );
 
-        await UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
         {
             var stored = await old.Store("hotel").GetTextAsync(GuestV1.KeyOf(1).Key, Ct);
             Assert.Equal("Ada King", await old.CompleteAsync("hotel/name"));
@@ -279,12 +281,12 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         );
 
         HealthReportEntry health = default;
-        await UntilAsync(async () =>
+        await Eventually.HoldsAsync(async () =>
             (health = await updated.HealthAsync()).Description?.Contains("no running host") == true
         );
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains("hotel/gone. They become dead letters after 00:00:10", health.Description);
-        await UntilAsync(async () => await updated.CountDeadLettersAsync() == 1);
+        await Eventually.HoldsAsync(async () => await updated.CountDeadLettersAsync() == 1);
     }
 
     /// <summary>
@@ -296,7 +298,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         foreach (var prefix in Counted.Select(name => $"{name}_{version}"))
         {
             var count = 0;
-            await UntilAsync(
+            await Eventually.HoldsAsync(
                 async () => (count = await host.CountAsync("hotel", prefix)) >= calls,
                 () => $"{prefix} has {count} of {calls} runs"
             );
@@ -309,7 +311,9 @@ public sealed class RollingUpdateTests : IAsyncDisposable
             Function = $"clean{version}",
             State = WorkflowState.Running,
         };
-        await UntilAsync(async () => (await workflows.ListAsync(query, Ct)).Workflows.Count == 0);
+        await Eventually.HoldsAsync(async () =>
+            (await workflows.ListAsync(query, Ct)).Workflows.Count == 0
+        );
     }
 
     private async Task<PostgresHost> StartAsync(Action<IWaverlessBuilder> configure)

@@ -59,7 +59,9 @@ public sealed class UnreachableHostTests
         Assert.Equal(0, host.Shards);
 
         await registry.LeaveAsync(Ct);
-        await UntilAsync(async () => (await host.HealthAsync()).Status == HealthStatus.Healthy);
+        await Eventually.HoldsAsync(async () =>
+            (await host.HealthAsync()).Status == HealthStatus.Healthy
+        );
         Assert.True((await host.Store("shop").SetTextAsync("tea", "3", Ct)).IsCommitted);
         Assert.Equal(256, host.Shards);
     }

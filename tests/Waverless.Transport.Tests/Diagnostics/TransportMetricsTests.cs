@@ -114,16 +114,11 @@ public sealed class TransportMetricsTests : IAsyncLifetime
 
         Assert.Equal(1, _board.Sum(Connections + " outcome=unreachable"));
         _two = await StartAsync(2, _otherBoard, new TestHandler(), port);
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var reply = await SendAsync(address, [4]);
-            if (reply.Error is null)
-            {
-                break;
-            }
-
-            await Task.Delay(10);
-        }
+            return reply.Error is null;
+        });
 
         Assert.Equal(1, _board.Sum(Connections + " outcome=reconnected"));
     }

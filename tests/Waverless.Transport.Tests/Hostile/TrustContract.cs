@@ -106,16 +106,11 @@ public abstract class TrustContract : TransportContract
 
         source.Current = Wire.Authority.Issue(WirePlace.Cluster, new(3));
         using var patience = new CancellationTokenSource(Patience);
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var reply = await three.SendAsync(Two.Local, Message([1]), patience.Token);
-            if (reply.Error is null)
-            {
-                return;
-            }
-
-            await Task.Delay(10, patience.Token);
-        }
+            return reply.Error is null;
+        });
     }
 
     private async Task AssertRefusedAsync(NodeIdentity identity)

@@ -151,16 +151,10 @@ public abstract class ProcessContract : IAsyncLifetime
 
     private async Task UntilAnsweredAsync(NodeAddress to)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var reply = await AskAsync(to, Echo);
-            if (reply.Error is null)
-            {
-                return;
-            }
-
-            await Task.Delay(20, patience.Token);
-        }
+            return reply.Error is null;
+        });
     }
 }

@@ -249,16 +249,11 @@ public sealed class AnswerTests
 
     private async Task<string> DeadLetterAsync(HttpClient client)
     {
-        while (true)
-        {
-            var found = (await GetAsync(client, "dead-letters")).GetProperty("deadLetters");
-            if (found.GetArrayLength() > 0)
-            {
-                return found[0].GetProperty("id").GetString()!;
-            }
-
-            await Task.Delay(10);
-        }
+        var found = await Eventually.ReadAsync(
+            async () => (await GetAsync(client, "dead-letters")).GetProperty("deadLetters"),
+            letters => letters.GetArrayLength() > 0
+        );
+        return found[0].GetProperty("id").GetString()!;
     }
 
     private Task<JsonElement> GetAsync(HttpClient client, string path) =>

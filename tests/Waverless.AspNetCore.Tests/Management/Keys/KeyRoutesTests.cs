@@ -28,13 +28,10 @@ public sealed class KeyRoutesTests
         }
 
         // Waits for the function that the write has triggered.
-        while (
+        await Eventually.HoldsAsync(async () =>
             (await node.Client.GetAsync(Api + "kv/app/value?key=seen_1")).StatusCode
-            != HttpStatusCode.OK
-        )
-        {
-            await Task.Delay(10);
-        }
+            == HttpStatusCode.OK
+        );
 
         using (var deleted = await node.Client.DeleteAsync(Api + "kv/app/value?key=item_1"))
         {

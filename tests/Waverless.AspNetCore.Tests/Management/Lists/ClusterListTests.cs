@@ -43,10 +43,9 @@ public sealed class ClusterListTests
             Assert.Equal(2, counts.GetProperty("states").GetProperty("running").GetInt32());
 
             // The owner stores a declared timer in the background.
-            while (!(await client.GetStringAsync(Api + "timers")).Contains("shop/report"))
-            {
-                await Task.Delay(10);
-            }
+            await Eventually.HoldsAsync(async () =>
+                (await client.GetStringAsync(Api + "timers")).Contains("shop/report")
+            );
 
             using var run = await client.PostAsync(Api + "timers/shop/report/run", null);
             Assert.Equal(HttpStatusCode.OK, run.StatusCode);

@@ -110,10 +110,7 @@ public sealed class StateCountTests
         Assert.Equal(StateCounter.UncachedMax + 1, await CountAsync());
 
         time.Advance(TimeSpan.FromSeconds(1));
-        while (await CountAsync() != StateCounter.UncachedMax + 2)
-        {
-            await Task.Delay(10);
-        }
+        await Eventually.HoldsAsync(async () => await CountAsync() == StateCounter.UncachedMax + 2);
     }
 
     [Fact]
@@ -187,10 +184,9 @@ public sealed class StateCountTests
         Func<Workflow, bool> holds
     )
     {
-        while (await workflows.FindAsync("shop/pay", id) is not { } found || !holds(found))
-        {
-            await Task.Delay(10);
-        }
+        await Eventually.HoldsAsync(async () =>
+            await workflows.FindAsync("shop/pay", id) is { } found && holds(found)
+        );
     }
 
     private static async Task<JsonElement> FindingAsync(WebNode node) =>

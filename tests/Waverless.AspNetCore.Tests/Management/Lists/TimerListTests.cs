@@ -67,10 +67,9 @@ public sealed class TimerListTests
         await using var node = await StartAsync();
         var workflows = node.Services.GetRequiredService<IWorkflows>();
         var id = await workflows.StartAsync("app/nap", "x");
-        while (await workflows.FindAsync("app/nap", id) is not { Steps: > 0 })
-        {
-            await Task.Delay(10);
-        }
+        await Eventually.HoldsAsync(async () =>
+            await workflows.FindAsync("app/nap", id) is { Steps: > 0 }
+        );
 
         var wait = Assert.Single(Timers(await GetAsync(node, "timers?kind=workflow")));
         var other = Assert.Single(Timers(await GetAsync(node, "timers")));

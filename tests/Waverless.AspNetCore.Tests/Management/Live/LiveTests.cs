@@ -157,19 +157,14 @@ public sealed class LiveTests
         // When they disconnect, other clients can connect.
         client.CancelPendingRequests();
         served.ForEach(answer => answer.Dispose());
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             using var next = await node.Client.GetAsync(
                 Api + "events/stream",
                 HttpCompletionOption.ResponseHeadersRead
             );
-            if (next.IsSuccessStatusCode)
-            {
-                return;
-            }
-
-            await Task.Delay(20);
-        }
+            return next.IsSuccessStatusCode;
+        });
     }
 
     private static Task<WebNode> StartAsync() =>

@@ -255,14 +255,11 @@ public sealed class SensitiveShapeTests
     /// <summary>Searches the log, and each invocation, job and dead letter of the management API.</summary>
     private static async Task AssertHiddenAsync(WebNode node, Lines log, int invocations)
     {
-        while (
+        await Eventually.HoldsAsync(async () =>
             (await GetAsync(node, "invocations?limit=1000"))
                 .GetProperty("invocations")
-                .GetArrayLength() < invocations
-        )
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+                .GetArrayLength() >= invocations
+        );
 
         List<string> outputs = [.. log.All];
         foreach (
