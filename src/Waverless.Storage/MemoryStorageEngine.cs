@@ -89,7 +89,7 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
         ReadOptions how,
         IBufferWriter<byte> into,
         CancellationToken ct
-    ) => Core.GetAsync(p, key, how, into, ct);
+    ) => Core.Reader.GetAsync(p, key, how, into, ct);
 
     /// <inheritdoc />
     public ValueTask<KvPage> ScanAsync(
@@ -97,14 +97,14 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
         KvRange range,
         ReadOptions how,
         CancellationToken ct
-    ) => Core.ScanAsync(p, range, how, ct);
+    ) => Core.Reader.ScanAsync(p, range, how, ct);
 
     /// <inheritdoc />
     public ValueTask<IReadSnapshot> SnapshotAsync(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct
-    ) => Core.SnapshotAsync(p, how, ct);
+    ) => Core.Reader.SnapshotAsync(p, how, ct);
 
     /// <inheritdoc />
     public ValueTask<IReadOnlyList<ExpiringKey>> ReadExpiringAsync(
@@ -113,7 +113,7 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
         long untilMs,
         int limit,
         CancellationToken ct
-    ) => Core.ReadExpiringAsync(p, fromMs, untilMs, limit);
+    ) => Core.Reader.ReadExpiringAsync(p, fromMs, untilMs, limit);
 
     /// <inheritdoc />
     public ValueTask<CommitResult> CommitAsync(
@@ -139,14 +139,14 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
         EventPosition after,
         int limit,
         CancellationToken ct
-    ) => Core.ReadEventsAsync(p, query, after, limit);
+    ) => Core.Reader.ReadEventsAsync(p, query, after, limit);
 
     /// <inheritdoc />
     public ValueTask<IReadOnlyList<string>> ReadEventFunctionsAsync(
         PartitionId p,
         EventState state,
         CancellationToken ct
-    ) => Core.ReadEventFunctionsAsync(p, state);
+    ) => Core.Reader.ReadEventFunctionsAsync(p, state);
 
     /// <inheritdoc />
     public ValueTask SetTriggersPausedAsync(bool paused, CancellationToken ct) =>

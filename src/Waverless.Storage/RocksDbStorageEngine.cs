@@ -138,7 +138,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
             (
                 _database
                 ?? throw new InvalidOperationException("The storage engine has not been opened.")
-            ).Checkpoint(folder);
+            ).Tables.Checkpoint(folder);
         }
         catch (RocksDbException e)
         {
@@ -157,7 +157,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         ReadOptions how,
         IBufferWriter<byte> into,
         CancellationToken ct
-    ) => Core.GetAsync(p, key, how, into, ct);
+    ) => Core.Reader.GetAsync(p, key, how, into, ct);
 
     /// <inheritdoc />
     public ValueTask<KvPage> ScanAsync(
@@ -165,14 +165,14 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         KvRange range,
         ReadOptions how,
         CancellationToken ct
-    ) => Core.ScanAsync(p, range, how, ct);
+    ) => Core.Reader.ScanAsync(p, range, how, ct);
 
     /// <inheritdoc />
     public ValueTask<IReadSnapshot> SnapshotAsync(
         PartitionId p,
         ReadOptions how,
         CancellationToken ct
-    ) => Core.SnapshotAsync(p, how, ct);
+    ) => Core.Reader.SnapshotAsync(p, how, ct);
 
     /// <inheritdoc />
     public ValueTask<IReadOnlyList<ExpiringKey>> ReadExpiringAsync(
@@ -181,7 +181,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         long untilMs,
         int limit,
         CancellationToken ct
-    ) => Core.ReadExpiringAsync(p, fromMs, untilMs, limit);
+    ) => Core.Reader.ReadExpiringAsync(p, fromMs, untilMs, limit);
 
     /// <inheritdoc />
     public ValueTask<CommitResult> CommitAsync(
@@ -204,14 +204,14 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         EventPosition after,
         int limit,
         CancellationToken ct
-    ) => Core.ReadEventsAsync(p, query, after, limit);
+    ) => Core.Reader.ReadEventsAsync(p, query, after, limit);
 
     /// <inheritdoc />
     public ValueTask<IReadOnlyList<string>> ReadEventFunctionsAsync(
         PartitionId p,
         EventState state,
         CancellationToken ct
-    ) => Core.ReadEventFunctionsAsync(p, state);
+    ) => Core.Reader.ReadEventFunctionsAsync(p, state);
 
     /// <inheritdoc />
     public ValueTask SetTriggersPausedAsync(bool paused, CancellationToken ct) =>
@@ -225,7 +225,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
 
     /// <inheritdoc />
     public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default) =>
-        Core.VerifyAsync(_database!.VerifyChecksums, ct);
+        Core.VerifyAsync(_database!.Tables.VerifyChecksums, ct);
 
     /// <inheritdoc />
     public Task<StoreStatistics> GetStatisticsAsync(CancellationToken ct = default) =>

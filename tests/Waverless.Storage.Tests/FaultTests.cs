@@ -158,5 +158,5 @@ public sealed class FaultTests
     }
 
     private async Task<bool> HasAsync(string key) =>
-        (await _engine.GetAsync(P, key, default, new ArrayBufferWriter<byte>(), Ct)).Found;
+        (await _engine.Reader.GetAsync(P, key, default, new ArrayBufferWriter<byte>(), Ct)).Found;
 }

@@ -92,7 +92,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
         try
         {
             FolderCopy.Delete(checkpoint);
-            database.Checkpoint(checkpoint);
+            database.Tables.Checkpoint(checkpoint);
             Failpoints.Hit(Failpoint.BackupCheckpointed);
             var created = time.GetUtcNow();
             DiskSpace.Check(Path.GetDirectoryName(backup)!, BytesOf(checkpoint));

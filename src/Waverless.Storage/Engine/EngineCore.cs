@@ -12,7 +12,7 @@ using Waverless.Storage.Moves;
 namespace Waverless.Storage.Engine;
 
 /// <summary>Implements the operations that all public storage engines share.</summary>
-internal sealed partial class EngineCore
+internal sealed class EngineCore
 {
     /// <summary>Maximum time that closing waits for open snapshots.</summary>
     private static readonly TimeSpan CloseWaitMax = TimeSpan.FromSeconds(5);
@@ -23,7 +23,6 @@ internal sealed partial class EngineCore
     private readonly Lock _secretGate = new();
     private byte[]? _secret;
     private int _watches;
-    private volatile bool _closed;
 
     /// <summary>Opens the partitions of a keyspace.</summary>
     public EngineCore(EngineContext context)
@@ -35,7 +34,10 @@ internal sealed partial class EngineCore
         _logged = context.SharedLog is { } log
             ? new LoggedPartitions(context, _directory, log)
             : null;
+        Reader = new EngineReader(context, _directory, _logged);
     }
+
+    public EngineReader Reader { get; }
 
     /// <summary>Health of the store, which determines whether it accepts writes.</summary>
     public StorageHealth Health => _context.Health;
@@ -93,7 +95,7 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="ILoggedEngine.LoadAsync"/>.</summary>
     public Task LoadAsync(LogHead head, CancellationToken ct)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return _logged!.LoadAsync(head, ct);
     }
 
@@ -123,13 +125,13 @@ internal sealed partial class EngineCore
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        ThrowIfClosed();
-        var partition = await OpenAsync(p);
+        Reader.ThrowIfClosed();
+        var partition = await Reader.OpenAsync(p);
         var feed = new ChangeFeed(_context, partition);
         Interlocked.Increment(ref _watches);
         try
         {
-            await foreach (var change in feed.WatchAsync(after, () => _closed, ct))
+            await foreach (var change in feed.WatchAsync(after, () => Reader.IsClosed, ct))
             {
                 yield return change;
             }
@@ -139,13 +141,13 @@ internal sealed partial class EngineCore
             Interlocked.Decrement(ref _watches);
         }
 
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
     }
 
     /// <summary>See <see cref="IChangeHistory.ReadChanges"/>.</summary>
     public KeyChanges ReadChanges(PartitionId p, ReadOnlyMemory<byte> key, in ChangeQuery query)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         if (_directory.Find(p) is not { } partition)
         {
             return new KeyChanges([], 0, IsCovered: true, IsLast: true);
@@ -161,7 +163,7 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="IStoreTimes.FindFutureTimes"/>.</summary>
     public FutureTimes? FindAhead(PartitionId p, long momentMs)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return _directory.Find(p) is { } partition
             ? AheadSearch.Find(_context, partition, momentMs)
             : null;
@@ -170,7 +172,7 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="ITriggerPause.SetTriggersPausedAsync"/>.</summary>
     public ValueTask SetTriggersPausedAsync(bool paused)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         NodeRecord.SetMark(_context.Keyspace, NodeRecord.TriggersPaused, paused);
         _context.TriggersPaused = paused;
         return default;
@@ -182,21 +184,21 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="IPartitionTransfer.FenceAsync"/>.</summary>
     public Task FenceAsync(int shard)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return _directory.FenceAsync(shard);
     }
 
     /// <summary>See <see cref="IPartitionTransfer.Unfence"/>.</summary>
     public void Unfence(int shard)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         _directory.Unfence(shard);
     }
 
     /// <summary>See <see cref="IPartitionTransfer.Export"/>.</summary>
     public IPartitionExport Export(PartitionId p)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return new PartitionExport(
             _context.Keyspace,
             _directory.Find(p)
@@ -210,7 +212,7 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="IPartitionTransfer.Import"/>.</summary>
     public IPartitionImport Import(PartitionId p, uint incarnation)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return _directory.Import(p, incarnation);
     }
 
@@ -223,21 +225,21 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="IPartitionTransfer.Delete"/>.</summary>
     public void Delete(PartitionId p)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         _directory.Delete(p);
     }
 
     /// <summary>See <see cref="IPartitionTransfer.LoadNodeState"/>.</summary>
     public byte[]? Recall()
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return NodeRecord.Read(_context.Keyspace, NodeRecord.ClusterState);
     }
 
     /// <summary>See <see cref="IPartitionTransfer.SaveNodeState"/>.</summary>
     public void Remember(ReadOnlySpan<byte> note)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         var batch = new RecordBatch();
         NodeRecord.Put(batch, NodeRecord.ClusterState, note);
         _context.WriteOrThrow(batch, sync: true);
@@ -246,21 +248,21 @@ internal sealed partial class EngineCore
     /// <summary>See <see cref="IStoreMaintenance.VerifyAsync"/>.</summary>
     public Task<IntegrityReport> VerifyAsync(Action verifyFiles, CancellationToken ct)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return Task.Run(() => new IntegrityCheck(_context.Keyspace, verifyFiles).Run(ct), ct);
     }
 
     /// <summary>See <see cref="IStoreMaintenance.GetStatisticsAsync"/>.</summary>
     public Task<StoreStatistics> GetStatisticsAsync(string? folder, CancellationToken ct)
     {
-        ThrowIfClosed();
+        Reader.ThrowIfClosed();
         return Task.Run(() => StoreSizes.Read(_context.Keyspace, _directory.All, folder, ct), ct);
     }
 
     /// <summary>Completes the accepted commits, ends all watches and closes the keyspace.</summary>
     public async ValueTask CloseAsync()
     {
-        _closed = true;
+        Reader.Close();
         await _directory.CloseAsync();
         await _context.Work.WaitAsync();
         _context.Keyspace.Dispose();
@@ -272,26 +274,6 @@ internal sealed partial class EngineCore
         catch (TimeoutException)
         {
             // A snapshot is still open. The files are released when it is disposed.
-        }
-    }
-
-    /// <summary>Returns a partition and creates it if it does not exist.</summary>
-    private async ValueTask<Partition> OpenAsync(PartitionId p)
-    {
-        if (_logged is { } logged)
-        {
-            return _directory.Find(p) ?? await logged.OpenAsync(p);
-        }
-
-        return _directory.Open(p, out var refusal)
-            ?? throw new StorageException(StorageError.Failed, refusal.Reason ?? "storage: failed");
-    }
-
-    private void ThrowIfClosed()
-    {
-        if (_closed)
-        {
-            throw new StorageException(StorageError.Closed, "storage: the engine is closed");
         }
     }
 }

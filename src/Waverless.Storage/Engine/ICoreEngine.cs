@@ -47,13 +47,13 @@ internal interface ICoreEngine
         in ChangeQuery query
     ) => Core.ReadChanges(p, key, query);
 
-    bool IEarlyEvents.AnnouncesEarly => Core.AnnouncesEarly;
+    bool IEarlyEvents.AnnouncesEarly => Core.Reader.AnnouncesEarly;
 
     ValueTask IEarlyEvents.ConfirmAsync(
         PartitionId partition,
         ulong revision,
         CancellationToken ct
-    ) => Core.ConfirmAsync(partition, revision, ct);
+    ) => Core.Reader.ConfirmAsync(partition, revision, ct);
 
     Task ILoggedEngine.LoadAsync(LogHead head, CancellationToken ct) => Core.LoadAsync(head, ct);
 

@@ -95,7 +95,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         {
             if (!wasVisible || GetIntProperty("rocksdb.num-snapshots") == 0)
             {
-                database.DropFiles(from, to);
+                database.Tables.DropFiles(from, to);
             }
         }
         catch (Exception e) when (e is RocksDbException or ObjectDisposedException)

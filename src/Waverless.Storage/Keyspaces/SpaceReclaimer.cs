@@ -80,7 +80,7 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
         {
             if (_running is not null && !_isStopped)
             {
-                database.CancelCompactions();
+                database.Tables.CancelCompactions();
             }
 
             _isStopped = true;
@@ -109,7 +109,7 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
     {
         while (Take() is var (first, last))
         {
-            database.Compact(first, last);
+            database.Tables.Compact(first, last);
         }
     }
 

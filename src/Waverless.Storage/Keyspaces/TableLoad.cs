@@ -80,7 +80,7 @@ internal sealed class TableLoad(
             ThrowIfFailed();
             if (_paths.Count > 0)
             {
-                database.Ingest(_paths);
+                database.Tables.Ingest(_paths);
             }
         }
         catch (RocksDbException e)

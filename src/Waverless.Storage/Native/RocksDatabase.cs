@@ -10,7 +10,7 @@ namespace Waverless.Storage.Native;
 /// An open RocksDB database. Each operation holds a reference, so the native database is closed
 /// only after the last operation has ended. Thread-safe.
 /// </summary>
-internal sealed unsafe partial class RocksDatabase : SafeHandle
+internal sealed unsafe class RocksDatabase : SafeHandle
 {
     private readonly nint _read = RocksDbNative.rocksdb_readoptions_create();
     private readonly nint _readSkipping = RocksDbNative.rocksdb_readoptions_create();
@@ -34,6 +34,8 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
     /// and its last operation has ended.
     /// </summary>
     public Task Closed => _closed.Task;
+
+    public RocksTables Tables => new(this);
 
     /// <summary>Highest partition number that may have been reused.</summary>
     /// <remarks>
@@ -310,54 +312,12 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
         return new RocksSnapshot(this, handle);
     }
 
-    /// <summary>Writes all changes in memory to table files.</summary>
-    public void Flush() =>
-        Run(static database =>
-        {
-            nint error = 0;
-            var options = RocksDbNative.rocksdb_flushoptions_create();
-            RocksDbNative.rocksdb_flush(database, options, &error);
-            RocksDbNative.rocksdb_flushoptions_destroy(options);
-            return error;
-        });
-
     /// <summary>Syncs the write-ahead log to disk.</summary>
     public void SyncLog() =>
         Run(static database =>
         {
             nint error = 0;
             RocksDbNative.rocksdb_flush_wal(database, 1, &error);
-            return error;
-        });
-
-    /// <summary>
-    /// Creates a consistent copy in a new folder, with hard links where possible.
-    /// </summary>
-    public void Checkpoint(string folder) =>
-        Run(database =>
-        {
-            nint error = 0;
-            var checkpoint = RocksDbNative.rocksdb_checkpoint_object_create(database, &error);
-            if (error != 0)
-            {
-                return error;
-            }
-
-            fixed (byte* path = ToNullTerminated(folder))
-            {
-                RocksDbNative.rocksdb_checkpoint_create(checkpoint, path, 0, &error);
-            }
-
-            RocksDbNative.rocksdb_checkpoint_object_destroy(checkpoint);
-            return error;
-        });
-
-    /// <summary>Verifies the checksums of all table files.</summary>
-    public void VerifyChecksums() =>
-        Run(static database =>
-        {
-            nint error = 0;
-            RocksDbNative.rocksdb_verify_checksum(database, &error);
             return error;
         });
 
@@ -477,9 +437,10 @@ internal sealed unsafe partial class RocksDatabase : SafeHandle
         return snapshot?.OptionsFor(skips) ?? (skips ? _readSkipping : _read);
     }
 
-    private static byte[] ToNullTerminated(string text) => Encoding.UTF8.GetBytes(text + '\0');
+    public static byte[] ToNullTerminated(string text) => Encoding.UTF8.GetBytes(text + '\0');
 
-    private void Run(Func<nint, nint> call)
+    /// <summary>Runs a native call that takes the handle and returns its error, or 0.</summary>
+    public void Run(Func<nint, nint> call)
     {
         var referenced = false;
         try

@@ -3,7 +3,7 @@ using System.Text;
 namespace Waverless.Storage.Native;
 
 /// <summary>
-/// Writes a table file that can be added to a database with <see cref="RocksDatabase.Ingest"/>. Any
+/// Writes a table file that can be added to a database with <see cref="RocksTables.Ingest"/>. Any
 /// thread can use an instance, but only one thread at a time.
 /// </summary>
 internal sealed unsafe class RocksTableFile : IDisposable

@@ -101,7 +101,7 @@ public sealed class RocksDatabaseTests : IDisposable
             batch.Clear();
             batch.Put("a"u8, "1"u8);
             Assert.Null(database.Write(batch.Encoded, sync: false));
-            database.Flush();
+            database.Tables.Flush();
             database.Dispose();
             Assert.True(value.IsFound);
             Assert.True(value.Bytes.SequenceEqual(large));
@@ -121,7 +121,7 @@ public sealed class RocksDatabaseTests : IDisposable
         batch.Put("a"u8, "1"u8);
         Assert.Null(database.Write(batch.Encoded, sync: true));
         database.SyncLog();
-        database.Flush();
+        database.Tables.Flush();
         Assert.Equal("1", database.Property("rocksdb.num-files-at-level0"));
         Assert.Null(database.Property("no such property"));
         Assert.Equal(1, database.Get("a"u8, new byte[1]));

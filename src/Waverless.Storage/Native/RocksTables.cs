@@ -2,8 +2,51 @@ using System.Runtime.InteropServices;
 
 namespace Waverless.Storage.Native;
 
-internal sealed unsafe partial class RocksDatabase
+/// <summary>Operations on the table files of a database. Thread-safe.</summary>
+internal sealed unsafe class RocksTables(RocksDatabase owner)
 {
+    /// <summary>Writes all changes in memory to table files.</summary>
+    public void Flush() =>
+        owner.Run(static database =>
+        {
+            nint error = 0;
+            var options = RocksDbNative.rocksdb_flushoptions_create();
+            RocksDbNative.rocksdb_flush(database, options, &error);
+            RocksDbNative.rocksdb_flushoptions_destroy(options);
+            return error;
+        });
+
+    /// <summary>
+    /// Creates a consistent copy in a new folder, with hard links where possible.
+    /// </summary>
+    public void Checkpoint(string folder) =>
+        owner.Run(database =>
+        {
+            nint error = 0;
+            var checkpoint = RocksDbNative.rocksdb_checkpoint_object_create(database, &error);
+            if (error != 0)
+            {
+                return error;
+            }
+
+            fixed (byte* path = RocksDatabase.ToNullTerminated(folder))
+            {
+                RocksDbNative.rocksdb_checkpoint_create(checkpoint, path, 0, &error);
+            }
+
+            RocksDbNative.rocksdb_checkpoint_object_destroy(checkpoint);
+            return error;
+        });
+
+    /// <summary>Verifies the checksums of all table files.</summary>
+    public void VerifyChecksums() =>
+        owner.Run(static database =>
+        {
+            nint error = 0;
+            RocksDbNative.rocksdb_verify_checksum(database, &error);
+            return error;
+        });
+
     /// <summary>
     /// Moves table files into the database. Their records replace existing ones. Either all files
     /// are added, or none.
@@ -19,7 +62,7 @@ internal sealed unsafe partial class RocksDatabase
                 names[i] = Marshal.StringToCoTaskMemUTF8(paths[i]);
             }
 
-            Run(database =>
+            owner.Run(database =>
             {
                 nint error = 0;
                 var options = RocksDbNative.rocksdb_ingestexternalfileoptions_create();
@@ -50,7 +93,7 @@ internal sealed unsafe partial class RocksDatabase
     /// effect on files for whose new version the disk has no room.
     /// </summary>
     public void Compact(byte[] first, byte[] last) =>
-        Run(database =>
+        owner.Run(database =>
         {
             fixed (byte* start = first)
             fixed (byte* end = last)
@@ -69,7 +112,7 @@ internal sealed unsafe partial class RocksDatabase
 
     /// <summary>Ends the running and all later calls of <see cref="Compact"/>.</summary>
     public void CancelCompactions() =>
-        Run(static database =>
+        owner.Run(static database =>
         {
             RocksDbNative.rocksdb_disable_manual_compaction(database);
             return 0;
@@ -83,7 +126,7 @@ internal sealed unsafe partial class RocksDatabase
     public void DropFiles(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         var (first, last) = (from.ToArray(), to.ToArray());
-        Run(database =>
+        owner.Run(database =>
         {
             nint error = 0;
             fixed (byte* start = first)

@@ -1,11 +1,43 @@
 using System.Buffers;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Storage.Logs;
 
 namespace Waverless.Storage.Engine;
 
-internal sealed partial class EngineCore
+/// <summary>Reads keys and events from the partitions of an engine, until the engine is closed.</summary>
+internal sealed class EngineReader(
+    EngineContext context,
+    PartitionDirectory directory,
+    LoggedPartitions? logged
+)
 {
+    private volatile bool _closed;
+
+    public bool IsClosed => _closed;
+
+    public void Close() => _closed = true;
+
+    /// <summary>Returns a partition and creates it if it does not exist.</summary>
+    public async ValueTask<Partition> OpenAsync(PartitionId p)
+    {
+        if (logged is not null)
+        {
+            return directory.Find(p) ?? await logged.OpenAsync(p);
+        }
+
+        return directory.Open(p, out var refusal)
+            ?? throw new StorageException(StorageError.Failed, refusal.Reason ?? "storage: failed");
+    }
+
+    public void ThrowIfClosed()
+    {
+        if (_closed)
+        {
+            throw new StorageException(StorageError.Closed, "storage: the engine is closed");
+        }
+    }
+
     /// <summary>See <see cref="IStorageEngine.GetAsync"/>.</summary>
     public ValueTask<KvRead> GetAsync(
         PartitionId p,
@@ -15,7 +47,7 @@ internal sealed partial class EngineCore
         CancellationToken ct
     )
     {
-        var partition = _directory.Find(p);
+        var partition = directory.Find(p);
         if (_closed || partition is null || !partition.HasReached(how))
         {
             return GetSlowAsync(p, key, how, into, ct);
@@ -35,20 +67,20 @@ internal sealed partial class EngineCore
         ThrowIfClosed();
         if (await WaitForRevisionAsync(p, how, ct) is not { } partition)
         {
-            _context.ThrowIfStale();
+            context.ThrowIfStale();
             return new KvPage([], null);
         }
 
         using var confirmed = partition.OpenConfirmed(how);
         var page = RangeReader.Scan(
-            confirmed ?? _context.Keyspace,
+            confirmed ?? context.Keyspace,
             partition.Keys,
             how.Area,
             range,
-            ReadTime.Of(_context, partition),
-            _context.Limits.Kv
+            ReadTime.Of(context, partition),
+            context.Limits.Kv
         );
-        _context.ThrowIfStale();
+        context.ThrowIfStale();
         return page;
     }
 
@@ -62,22 +94,22 @@ internal sealed partial class EngineCore
         ThrowIfClosed();
         if (await WaitForRevisionAsync(p, how, ct) is not { } partition)
         {
-            _context.ThrowIfStale();
+            context.ThrowIfStale();
             return new EmptySnapshot();
         }
 
         // Read the revision number before opening the snapshot. The snapshot may contain newer
         // commits, but it must contain the commit with this revision.
         var number = partition.LastFor(how);
-        var time = ReadTime.Of(_context, partition).Frozen();
-        var view = partition.OpenConfirmed(how) ?? _context.Keyspace.OpenSnapshot();
-        var snapshot = new ReadSnapshot(view, partition.Keys, number, time, _context.Limits.Kv)
+        var time = ReadTime.Of(context, partition).Frozen();
+        var view = partition.OpenConfirmed(how) ?? context.Keyspace.OpenSnapshot();
+        var snapshot = new ReadSnapshot(view, partition.Keys, number, time, context.Limits.Kv)
         {
             Incarnation = partition.Identity.Incarnation,
         };
         try
         {
-            _context.ThrowIfStale();
+            context.ThrowIfStale();
             return snapshot;
         }
         catch
@@ -96,8 +128,8 @@ internal sealed partial class EngineCore
     )
     {
         ThrowIfClosed();
-        return _directory.Find(p) is { } partition
-            ? new(DeadlineReader.Read(_context.Keyspace, partition.Keys, fromMs, untilMs, limit))
+        return directory.Find(p) is { } partition
+            ? new(DeadlineReader.Read(context.Keyspace, partition.Keys, fromMs, untilMs, limit))
             : new((IReadOnlyList<ExpiringKey>)[]);
     }
 
@@ -110,13 +142,13 @@ internal sealed partial class EngineCore
     )
     {
         ThrowIfClosed();
-        if (_directory.Find(p) is not { } partition)
+        if (directory.Find(p) is not { } partition)
         {
             return new((IReadOnlyList<StoredEvent>)[]);
         }
 
         using var confirmed = partition.OpenConfirmed(query.State);
-        var reader = new EventReader(confirmed ?? _context.Keyspace, partition.Keys);
+        var reader = new EventReader(confirmed ?? context.Keyspace, partition.Keys);
         return new(reader.Read(query, after, limit));
     }
 
@@ -124,29 +156,29 @@ internal sealed partial class EngineCore
     public ValueTask<IReadOnlyList<string>> ReadEventFunctionsAsync(PartitionId p, EventState state)
     {
         ThrowIfClosed();
-        if (_directory.Find(p) is not { } partition)
+        if (directory.Find(p) is not { } partition)
         {
             return new((IReadOnlyList<string>)[]);
         }
 
         using var confirmed = partition.OpenConfirmed(state);
-        var reader = new EventReader(confirmed ?? _context.Keyspace, partition.Keys);
+        var reader = new EventReader(confirmed ?? context.Keyspace, partition.Keys);
         return new(reader.Functions(state));
     }
 
     /// <summary>See <see cref="IEarlyEvents.AnnouncesEarly"/>.</summary>
-    public bool AnnouncesEarly => _logged is not null;
+    public bool AnnouncesEarly => logged is not null;
 
     /// <summary>See <see cref="IEarlyEvents.ConfirmAsync"/>.</summary>
     public ValueTask ConfirmAsync(PartitionId p, ulong revision, CancellationToken ct)
     {
-        if (_logged is null)
+        if (logged is null)
         {
             return default;
         }
 
         var partition =
-            _directory.Find(p)
+            directory.Find(p)
             ?? throw new StorageException(
                 StorageError.Unavailable,
                 $"storage: this node no longer owns {p}"
@@ -159,11 +191,11 @@ internal sealed partial class EngineCore
 
     private KvRead Get(Partition partition, KvKey key, ReadOptions how, IBufferWriter<byte> into)
     {
-        var time = ReadTime.Of(_context, partition);
+        var time = ReadTime.Of(context, partition);
         var read =
             partition.Queue is { } queue && !how.IncludesUnconfirmed
                 ? ValueReader.GetConfirmed(
-                    _context.Keyspace,
+                    context.Keyspace,
                     queue,
                     partition.Keys,
                     how.Area,
@@ -171,15 +203,8 @@ internal sealed partial class EngineCore
                     time,
                     into
                 )
-                : ValueReader.Get(
-                    _context.Keyspace,
-                    partition.Keys,
-                    how.Area,
-                    key.Span,
-                    time,
-                    into
-                );
-        _context.ThrowIfStale();
+                : ValueReader.Get(context.Keyspace, partition.Keys, how.Area, key.Span, time, into);
+        context.ThrowIfStale();
         return read;
     }
 
@@ -197,7 +222,7 @@ internal sealed partial class EngineCore
             return Get(partition, key, how, into);
         }
 
-        _context.ThrowIfStale();
+        context.ThrowIfStale();
         return KvRead.Absent;
     }
 
@@ -211,7 +236,7 @@ internal sealed partial class EngineCore
         CancellationToken ct
     )
     {
-        var partition = _directory.Find(p);
+        var partition = directory.Find(p);
         if (how.AtLeast == 0)
         {
             return partition;
