@@ -77,8 +77,9 @@ public sealed class PostgresClusterTests
         await app.DeployAsync(hosts.Nodes[1], 1);
         var placement = await hosts.Nodes[0].GetAsync("placement");
         var keeper = placement.GetProperty("metadata").GetInt32();
-        Tell($"the metadata is on node {keeper}");
-        await hosts.KillAsync(hosts.Nodes[0]);
+        var views = await Task.WhenAll(hosts.Nodes.Select(node => node.GetAsync("members")));
+        var owner = Array.FindIndex(views, view => view.GetProperty("self").GetInt32() == keeper);
+        await hosts.KillAsync(hosts.Nodes[owner]);
         await DisposableHosts.UntilWritableAsync(hosts.Nodes[0]);
         await app.DeployAsync(hosts.Nodes[0], 2);
         var added = await hosts.AddAsync();

@@ -43,7 +43,9 @@ public sealed class ZipProperties
                 changes =>
                 {
                     var zip = Whole.ToArray();
-                    foreach (var (at, value) in changes)
+
+                    // The same change to both copies of a path would make another valid package.
+                    foreach (var (at, value) in changes.DistinctBy(change => change.Item2))
                     {
                         zip[at] = value;
                     }

@@ -169,12 +169,13 @@ public sealed class SharedKeyTests
     {
         Owner();
         var runs = 0;
+        var read = new List<string?>();
         User(
             "on",
             f => f.OnSet("@owner/box_{}").Reads("@owner/box_{}").Deletes("@owner/box_{}"),
             async call =>
             {
-                await call.GetAsync(call.Text);
+                read.Add(await call.GetAsync(call.Text));
                 if (++runs == 1)
                 {
                     await _sim.DelayAsync(100);
@@ -194,7 +195,7 @@ public sealed class SharedKeyTests
             await _sim.DelayAsync(60);
             Assert.InRange(runs, 1, 2);
             await node.DrainedAsync("owner", "user");
-            Assert.Equal(2, runs);
+            Assert.Equal(["old", "new"], read);
             Assert.Null(await store.GetTextAsync("box_1"));
         });
     }

@@ -205,6 +205,12 @@ public sealed class MessageTests
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();
+            var largest = 0;
+            node.Engine.Fault = (partition, commit) =>
+            {
+                largest = partition.App == "mail" ? Math.Max(largest, commit.EventCount) : largest;
+                return null;
+            };
             for (var i = 0; i < 3; i++)
             {
                 var batch = new KvBatch().Set("order_1", "x"u8);
@@ -219,6 +225,7 @@ public sealed class MessageTests
             await ReceivedAsync(node, 30);
             await node.DrainedAsync("shop", "mail");
 
+            Assert.Equal(4, largest);
             Assert.All(_received, text => Assert.Equal("weigh 1048576", text));
             Assert.Equal(0, await node.StoredEventsAsync("shop"));
         });

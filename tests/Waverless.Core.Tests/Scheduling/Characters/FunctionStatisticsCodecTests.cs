@@ -171,10 +171,11 @@ public sealed class FunctionStatisticsCodecTests
         for (var length = 1; length < told.Length; length++)
         {
             var there = new FunctionStatisticsTable(_time);
-            if (!there.TryMergeReport(told.AsSpan(0, length)))
-            {
-                Assert.Equal(0, there.Count);
-            }
+            Assert.False(
+                there.TryMergeReport(told.AsSpan(0, length)),
+                $"{length} of {told.Length} bytes"
+            );
+            Assert.Equal(0, there.Count);
         }
     }
 
