@@ -88,7 +88,7 @@ internal sealed class NodeAccess(IServiceProvider services)
         new((AppKvStore)Store(app), key, ct) { Require = require };
 
     /// <summary>Invoker that can replay invocations from the history.</summary>
-    public FunctionInvoker Replays => services.GetRequiredService<Node>().Invoker;
+    public ReplayCalls Replays => services.GetRequiredService<Node>().Replays;
 
     public ITriggerSwitch Triggers => services.GetRequiredService<ITriggerSwitch>();
 

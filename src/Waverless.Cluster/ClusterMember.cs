@@ -232,7 +232,13 @@ internal sealed class ClusterMember : IClusterMember
         );
         partitions.Serve(_requests);
         new LockRequests(locks, partitions, _time).Serve(_requests);
-        new CallRequests(_services.Invoker, Self, _connection.FindDeployed, _time).Serve(_requests);
+        new CallRequests(
+            _services.Invoker,
+            _services.Runner.Calls,
+            Self,
+            _connection.FindDeployed,
+            _time
+        ).Serve(_requests);
         new ExchangeRequests(_services.Invoker).Serve(_requests);
         new EventRequests(_services.Runner, _services.Catalog, _services.Parts.Threads).Serve(
             _requests

@@ -1,5 +1,6 @@
 using System.Collections;
 using Waverless.Apps;
+using Waverless.History;
 
 namespace Waverless.Testing;
 

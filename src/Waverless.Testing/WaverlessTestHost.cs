@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.History;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;

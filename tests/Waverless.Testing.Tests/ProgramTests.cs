@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Shop;
+using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
 

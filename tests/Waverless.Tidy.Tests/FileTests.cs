@@ -20,6 +20,17 @@ public sealed partial class FileTests
         );
 
     [Fact]
+    public void No_partial_type_of_the_source_has_more_lines_than_a_file_may_have() =>
+        Assert.Empty(
+            from file in Repository.CSharp("src")
+            let type = PartialType().Match(Repository.Text(file))
+            where type.Success
+            group Repository.Lines(file).Length by $"{type.Groups[1]}.{type.Groups[2]}" into parts
+            where parts.Sum() > FileLinesMax
+            select $"{parts.Key}: {parts.Sum()} lines"
+        );
+
+    [Fact]
     public void No_folder_of_the_source_holds_more_files_than_a_reader_can_take_in() =>
         Assert.Empty(
             from file in Repository.CSharp("src")
@@ -82,4 +93,10 @@ public sealed partial class FileTests
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|^\s*//[^/].*;\s*$")]
     private static partial Regex Unfinished();
+
+    [GeneratedRegex(
+        @"^namespace ([\w.]+);[\s\S]*?^\w[\w ]* partial (?:class |struct |record )+(\w+)",
+        RegexOptions.Multiline
+    )]
+    private static partial Regex PartialType();
 }

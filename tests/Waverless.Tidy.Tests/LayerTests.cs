@@ -1,9 +1,12 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Waverless.Tidy;
 
 /// <summary>
-/// The namespaces of Waverless.Core use each other in one direction. docs/internals/architecture.md lists
+/// The folders of Waverless.Core use each other in one direction. docs/internals/architecture.md lists
 /// their order, lowest first, and the exceptions with their reasons.
 /// </summary>
 public sealed partial class LayerTests
@@ -24,21 +27,74 @@ public sealed partial class LayerTests
         Assert.Equal(Repository.CSharp(Core).Select(FolderOf).Distinct().Order(), Layers.Order());
 
     [Fact]
-    public void Namespaces_use_only_lower_ones_apart_from_the_listed_exceptions()
+    public void Types_use_only_lower_folders_apart_from_the_listed_exceptions() =>
+        Assert.Equal(
+            Exception()
+                .Matches(Document)
+                .Select(row => $"{row.Groups[1]} uses {row.Groups[2]}")
+                .Order(),
+            UpwardUses(Repository.CSharp(Core).Select(file => (file, Repository.Text(file))))
+        );
+
+    [Fact]
+    public void Upward_uses_are_found_within_one_namespace() =>
+        Assert.Equal(
+            ["Low uses High", "Low uses Twice"],
+            UpwardUses([
+                (Core + "Kv/Low.cs", "class Low { int Other => High.Max + this.Twice + Other; }"),
+                (Core + "Nodes/High.cs", "static class High { public const int Max = 1; }"),
+                (
+                    Core + "Nodes/Other.cs",
+                    "static class Other { extension(Low l) { public int Twice => 2; } }"
+                ),
+            ])
+        );
+
+    private static List<string> UpwardUses(IEnumerable<(string Path, string Text)> files)
     {
         var layers = Layers;
-        var upward = (
-            from file in Repository.CSharp(Core)
-            from Match used in Using().Matches(Repository.Text(file))
-            let pair = (From: FolderOf(file), To: used.Groups[1].Value)
-            where Array.IndexOf(layers, pair.From) < Array.IndexOf(layers, pair.To)
-            select $"{pair.From} uses {pair.To}"
-        ).Distinct();
-        var listed = Exception()
-            .Matches(Document)
-            .Select(row => $"{row.Groups[1].Value} uses {row.Groups[2].Value}");
-        Assert.Equal(listed.Order(), upward.Order());
+        var layerOf = files.ToDictionary(
+            file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path),
+            file => Array.IndexOf(layers, FolderOf(file.Path))
+        );
+        var runtime = MetadataReference.CreateFromFile(typeof(object).Assembly.Location);
+        var compilation = CSharpCompilation.Create("Core", layerOf.Keys, [runtime]);
+
+        // Binding is slow, so only the names that a higher layer declares are bound.
+        var declared = (
+            from tree in layerOf.Keys
+            from node in tree.GetRoot().DescendantNodes(parent => parent is not BlockSyntax)
+            select (Name: DeclaredName(node), Layer: layerOf[tree])
+        ).ToLookup(item => item.Name, item => item.Layer);
+        var uses =
+            from tree in layerOf.Keys
+            let model = compilation.GetSemanticModel(tree)
+            from name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+            where declared[name.Identifier.Text].Any(layer => layer > layerOf[tree])
+            let found = model.GetSymbolInfo(name)
+            let symbol = found.Symbol ?? (found.CandidateSymbols is [var only] ? only : null)
+            where symbol is { Locations.Length: > 0 } and not INamespaceSymbol
+            where
+                symbol.Locations.All(at => at.IsInSource && layerOf[at.SourceTree] > layerOf[tree])
+            select $"{Path.GetFileNameWithoutExtension(tree.FilePath)} uses {symbol.Name}";
+        return [.. uses.Distinct().Order()];
     }
+
+    /// <summary>Returns the name of a type or extension member. Null for other nodes.</summary>
+    private static string? DeclaredName(SyntaxNode node) =>
+        node switch
+        {
+            BaseTypeDeclarationSyntax type => type.Identifier.Text,
+            DelegateDeclarationSyntax type => type.Identifier.Text,
+            PropertyDeclarationSyntax { Parent: ExtensionBlockDeclarationSyntax } property =>
+                property.Identifier.Text,
+            MethodDeclarationSyntax method
+                when method.Parent is ExtensionBlockDeclarationSyntax
+                    || method.ParameterList.Parameters.Any(p =>
+                        p.Modifiers.Any(SyntaxKind.ThisKeyword)
+                    ) => method.Identifier.Text,
+            _ => null,
+        };
 
     private static string FolderOf(string file) => file[Core.Length..].Split('/')[0];
 
@@ -50,7 +106,4 @@ public sealed partial class LayerTests
 
     [GeneratedRegex(@"^\| `(\w+)` uses `(\w+)` \|", RegexOptions.Multiline)]
     private static partial Regex Exception();
-
-    [GeneratedRegex(@"^using Waverless\.(\w+)[\w.]*;", RegexOptions.Multiline)]
-    private static partial Regex Using();
 }

@@ -19,6 +19,18 @@ public sealed partial class NamespaceTests
         "Company.Tests",
     ];
 
+    /// <summary>Public types whose released namespace is the name of another layer.</summary>
+    private static readonly string[] Released =
+    [
+        "AppTraits",
+        "AppVersion",
+        "EventQuery",
+        "FunctionCaller",
+        "FunctionEvent",
+        "FunctionResponse",
+        "ICommitListener",
+    ];
+
     /// <summary>
     /// Subfolders group the files of a namespace by feature. They can have namespaces of their own.
     /// </summary>
@@ -28,6 +40,7 @@ public sealed partial class NamespaceTests
             from file in Repository.CSharp("src")
             let found = Declaration().Match(Repository.Text(file)).Groups[1].Value
             where found.Length > 0 && !WellKnown.Contains(found)
+            where !Released.Contains(Path.GetFileNameWithoutExtension(file))
             let expected = Expected(file)
             where found != expected && !expected.StartsWith(found + '.', StringComparison.Ordinal)
             select $"{file}: namespace {found}, expected {expected}"
@@ -45,7 +58,9 @@ public sealed partial class NamespaceTests
     {
         var parts = file.Split('/')[1..^1];
         var root = parts[0] == "Waverless.Core" ? "Waverless" : parts[0];
-        return string.Join('.', parts[1..].Prepend(root));
+        var isLayer =
+            parts is ["Waverless.Core", "Vocabulary" or "Store" or "Pipeline" or "Execution", ..];
+        return string.Join('.', parts[(isLayer ? 2 : 1)..].Prepend(root));
     }
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]

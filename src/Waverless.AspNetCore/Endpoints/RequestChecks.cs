@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
+using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Endpoints;
@@ -27,7 +28,7 @@ internal static class RequestChecks
             ? !request.HasFormContentType
             : route is { IsStrict: true, TakesJson: true } && !IsJson(request);
         var isSent = request.ContentType is not null || RequestBody.HasBody(context);
-        return isWrong && isSent && !WebPayload.HasNoBody(request.Method)
+        return isWrong && isSent && !HttpHead.HasNoBody(request.Method)
             ? RejectMediaTypeAsync(context, route)
             : null;
     }
@@ -63,7 +64,7 @@ internal static class RequestChecks
     public static async ValueTask<bool> PassesJsonAsync(HttpContext context, OwnRoute? route)
     {
         var request = context.Request;
-        var hasBody = RequestBody.HasBody(context) && !WebPayload.HasNoBody(request.Method);
+        var hasBody = RequestBody.HasBody(context) && !HttpHead.HasNoBody(request.Method);
         if (route is { Declared.Parameters.IsEmpty: false } && (route.Body is null || hasBody))
         {
             return route.TakesJson;

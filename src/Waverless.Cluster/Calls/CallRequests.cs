@@ -11,6 +11,7 @@ namespace Waverless.Cluster.Calls;
 /// <summary>Runs functions for other nodes.</summary>
 internal sealed class CallRequests(
     FunctionInvoker invoker,
+    NestedCalls nested,
     NodeId self,
     Func<string, DeployedApp?> inService,
     TimeProvider time
@@ -192,7 +193,7 @@ internal sealed class CallRequests(
             App = version,
             RemoteChain = [.. wire.Callers.Select(LockWaitCodec.Decode)],
         };
-        return invoker.CallAsync(
+        return nested.CallAsync(
             caller,
             request.Function,
             payload,

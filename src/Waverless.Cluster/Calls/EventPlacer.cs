@@ -5,6 +5,7 @@ using Waverless.Cluster.Peers;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Scheduling;
 
 namespace Waverless.Cluster.Calls;
 

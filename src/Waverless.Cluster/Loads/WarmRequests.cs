@@ -8,6 +8,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Scheduling;
+using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Cluster.Loads;

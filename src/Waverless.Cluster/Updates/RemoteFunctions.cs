@@ -38,8 +38,13 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
         var request = EventCodec.Encode(home, function.Function, pending);
         pending.MayHaveDuplicate = true;
         var answer = await placer.RequestAsync(chosen.Id, timeout, request, ct);
-        return answer.Reply is { } reply
-            ? new RemoteRun(EventCodec.Decode(reply), EventCodec.TargetOf(function, reply))
+        return answer.Reply is { } reply && EventCodec.Decode(reply) is var outcome
+            ? new RemoteRun(
+                outcome.Result,
+                outcome.CompletionCommitted,
+                outcome.IsConflict,
+                EventCodec.TargetOf(function, reply)
+            )
             : null;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Apps;
 using Waverless.Invocations;
 
 namespace Waverless.History;

@@ -17,4 +17,13 @@ internal sealed record HttpHead(string Query, ImmutableArray<KeyValuePair<string
 
     /// <summary>Creates an instance with a query string and no headers.</summary>
     public static HttpHead OfQuery(string query) => new(query, []);
+
+    /// <summary>Returns whether a request uses a method without a body, such as GET.</summary>
+    public static bool HasNoBody(InvocationRequest? request) =>
+        request?.HttpMethod is { } method && HasNoBody(method);
+
+    /// <summary>Returns whether the HTTP method is GET or HEAD, whose requests have no body.</summary>
+    public static bool HasNoBody(string method) =>
+        method.Equals("GET", StringComparison.OrdinalIgnoreCase)
+        || method.Equals("HEAD", StringComparison.OrdinalIgnoreCase);
 }

@@ -69,7 +69,7 @@ internal sealed record IncomingRequest(
     /// payload holds the query string. Returns an empty string for other methods.
     /// </summary>
     private static string QueryOf(InvocationRequest request) =>
-        WebPayload.HasNoBody(request) ? Encoding.UTF8.GetString(request.Payload.Bytes) : "";
+        HttpHead.HasNoBody(request) ? Encoding.UTF8.GetString(request.Payload.Bytes) : "";
 
     private static byte[] Write(IncomingRequest request)
     {

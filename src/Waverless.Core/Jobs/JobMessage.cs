@@ -35,7 +35,7 @@ internal static class JobMessage
                         )
                 )
         );
-        return new JobId(jobs.NewKey(), MessageAppender.HomeOf(catalog, target.App, message));
+        return new JobId(jobs.NewKey(), message.PartitionIn(catalog, target.App));
     }
 
     /// <summary>Creates the message of a job.</summary>

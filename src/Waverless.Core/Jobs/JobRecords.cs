@@ -46,6 +46,19 @@ internal sealed class JobRecords(Random random, TimeProvider time, TimeSpan rete
         );
     }
 
+    /// <summary>Adds the status of a job to a commit, which then fails if the status exists.</summary>
+    public void EnqueuedOnce(
+        Commit commit,
+        PartitionId home,
+        OutboxTarget target,
+        EventRecord record,
+        JobTag tag
+    )
+    {
+        commit.RequireAbsent(StoreKeyOf(tag.Key), KeyArea.System);
+        Enqueued(commit, home, target.Function, record, tag, target.DueMs);
+    }
+
     /// <summary>Adds the status of a new job to a commit.</summary>
     public void Enqueued(
         Commit commit,

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster;
@@ -18,241 +19,102 @@ using Waverless.Workflows;
 namespace Waverless.Nodes;
 
 /// <summary>A complete node with its store. It can be started and stopped once.</summary>
-internal sealed partial class Node : IAsyncDisposable
+internal sealed class Node : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _stopped = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly NodeParts _parts;
-    private readonly BackgroundTasks _tasks;
-    private readonly InvocationSpans _spans;
-    private readonly PartitionHandover _handover;
-    private readonly EventMetrics _eventMetrics;
-    private readonly LaneDispatcher _dispatcher;
-    private readonly DeadlineDriver _deadlines;
-    private readonly TimerSetup _timers;
-    private readonly CommitPipeline _commits;
-    private readonly JobRecords _jobRecords;
+    private readonly ConcurrentDictionary<string, IKvStore> _stores = new(StringComparer.Ordinal);
+    private readonly NodeFoundation _node;
+    private readonly NodeEvents _events;
+    private readonly NodeWrites _writes;
+    private readonly NodeExecution _execution;
+    private readonly NodeTimers _timers;
     private readonly PartitionLayoutCheck _layouts;
-    private readonly BlobStore _blobs;
-    private readonly BlobCollector _collector;
     private int _stops;
     private int _disposals;
 
     public Node(NodeParts parts)
     {
-        var settings = parts.Settings;
-        var local = parts.Engine;
-        var eventLogger = parts.Loggers.CreateLogger("Waverless.Events");
-        Readiness = new NodeReadiness { Open = parts.OpenOnDemand };
-        Catalog = new AppCatalog();
-        BootId = (ulong)parts.Random.NextInt64(1, long.MaxValue);
-        Backlog = new Backlog(settings.BacklogSoftMax, settings.BacklogHardMax);
-        Health = parts.Health ?? new BackgroundHealth(parts.DelayClock ?? parts.Time, eventLogger);
-        BackgroundMetrics.Observe(parts.Meters, Health);
-        Warming = CreateWarming(parts);
-        _spans = new InvocationSpans(settings.NodeId);
-        _tasks = new BackgroundTasks(
-            parts.Time,
-            parts.Scheduler,
-            Health,
-            parts.DelayClock ?? parts.Time,
-            parts.Activity
-        );
-
-        // In a cluster, parts.Engine is replaced here with an engine that covers all nodes.
-        Connection = parts.Cluster?.Connect(parts, Catalog, BootId, Warming, _spans, _tasks);
-        _parts = parts = parts with { Engine = Connection?.Engine ?? local };
-        Cascades = new CascadeRegistry(settings.NodeId, BootId, parts.Time, Connection?.Cascades);
-
-        _jobRecords = new JobRecords(parts.Random, parts.Time, settings.JobRetention);
-
-        // Create the event queues first. The commit pipeline needs the queues, and the code that
-        // runs functions needs the commit pipeline.
-        var events = EventParts(eventLogger);
-        var keeper = new DeadLetterKeeper(events);
-        Events = new EventQueues(events, keeper);
-        _handover = new PartitionHandover(events, Events);
-        OwnDeadLetters = new DeadLetters(events, keeper, Readiness);
-
-        var system = new SystemCommits(parts.Engine, Catalog, parts.Time, settings.Quota);
-        _collector = new BlobCollector(
-            parts.Engine,
-            system,
-            _tasks,
-            IsLocal,
-            sharedTime: Connection is null ? null : parts.Time
-        );
-        _commits = new CommitPipeline(
-            parts.Engine,
-            Catalog,
-            Backlog,
-            Events,
-            Cascades,
-            settings.Kv,
-            settings.IdempotencyRetention,
-            parts.Time,
-            new KvMetrics(parts.Meters, parts.Time, parts.Labels),
-            system,
-            _collector,
-            settings.Deferred
-        )
-        {
-            Jobs = _jobRecords,
-        };
-        var jobs = new JobRuns(
-            parts.Engine,
-            system,
-            _jobRecords,
-            _tasks,
-            isShared: Connection is not null
-        );
-        var retries = new RetryPolicy(
-            settings.AttemptsMax,
-            settings.FirstRetryDelay,
-            settings.MaxRetryDelay,
-            new Random(parts.Random.Next())
-        );
-        _blobs = new BlobStore(
-            parts.Engine,
-            system,
-            _collector,
-            settings.Kv.BlobBytesMax,
-            new Random(parts.Random.Next()),
-            parts.Time
-        );
-        Locks = new LockLeases(
-            _commits,
-            parts.Time,
-            parts.Scheduler,
-            Health,
-            BootId,
-            Connection?.Locks,
-            parts.DelayClock,
-            _stopping.Token
-        );
-
-        var transactions = new TransactionMetrics(parts.Meters, parts.Labels);
-        Runner = new FunctionRunner(
-            _commits,
-            Locks,
-            _blobs,
-            parts.Time,
-            parts.Threads,
-            CreateListeners(),
-            transactions,
-            parts.Loggers,
-            runner => new FunctionInvoker(
-                runner,
-                Catalog,
-                Backlog,
-                Cascades,
-                parts.Threads,
-                Readiness,
-                Connection?.Router
-            )
-            {
-                Activity = parts.Activity,
-                Budget = new PayloadBudget(settings.BufferedBytesMax, parts.Meters),
-            },
-            _stopping.Token
-        )
-        {
-            DelayClock = parts.DelayClock ?? parts.Time,
-            Jobs = jobs,
-            Retries = retries,
-        };
-        transactions.Observe(Locks, Runner.Turns);
-        Jobs = new NodeJobs(_commits, jobs, Readiness);
-        Workflows = new NodeWorkflows(_commits, jobs, Readiness);
-        Detached = new DetachedCalls(_commits, Jobs.Queue, Invoker.Budget, Readiness);
-        KeyHistory = new KeyHistory(local);
-
-        var eventRunner = new EventRunner(
-            events,
-            Runner,
-            new EventSettlement(events, keeper, retries),
-            Connection?.Placer,
+        // Each part takes the parts that it needs as arguments, so the compiler checks their order.
+        _node = new NodeFoundation(parts, _stopping.Token);
+        _events = new NodeEvents(_node);
+        _writes = new NodeWrites(_node, _events);
+        _execution = new NodeExecution(
+            _node,
+            _events,
+            _writes,
             app => Member?.MayArrive(app) == true
         );
-        _dispatcher = new LaneDispatcher(events, eventRunner, parts.Threads);
-        _eventMetrics = events.Metrics;
-        _eventMetrics.Observe(Backlog, Events, _dispatcher.LongDrains, parts.Time, () => Overdue);
+        _timers = new NodeTimers(_node, _events, _writes);
+        _layouts = new PartitionLayoutCheck(_node.LocalEngine, _node.Parts);
+        _events.Parts.Metrics.Observe(
+            _node.Backlog,
+            _events.Queues,
+            _execution.Dispatcher.LongDrains,
+            parts.Time,
+            () => Overdue
+        );
 
-        var deadlines = DeadlineParts(events, local);
-        _deadlines = new DeadlineDriver(deadlines);
-        _timers = new TimerSetup(deadlines);
-        Missing = new MissingFunctions(deadlines);
-        Clock = new ClockGuard(deadlines);
-        Triggers = new TriggerSwitch(Events, _deadlines, local, Readiness);
-        _layouts = new PartitionLayoutCheck(local, parts);
-        Deployer = CreateDeployer();
-        Member = Connection?.Join(
-            new NodeServices
+        var ready = _node.Readiness;
+        Jobs = new NodeJobs(_writes.Commits, _writes.Jobs, ready);
+        Workflows = new NodeWorkflows(_writes.Commits, _writes.Jobs, ready);
+        Detached = new DetachedCalls(_writes.Commits, Jobs.Queue, _execution.Runner.Budget, ready);
+        KeyHistory = new KeyHistory(_node.LocalEngine);
+        Triggers = new TriggerSwitch(_events.Queues, _timers.Deadlines, _node.LocalEngine, ready);
+        Deployer = CreateDeployer(_node, _events, _timers, _layouts);
+        Member = _node.Connection?.Join(
+            new NodeServices(_node, _events, _writes, _execution, _timers)
             {
-                Parts = parts,
-                Catalog = Catalog,
-                BootId = BootId,
-                Warming = Warming,
-                Invoker = Invoker,
-                Runner = Runner,
-                Commits = _commits,
-                Blobs = _blobs,
-                Cascades = Cascades,
-                Tasks = _tasks,
-                Handover = _handover,
-                Deadlines = _deadlines,
-                Locks = Locks,
-                DeadLetters = OwnDeadLetters,
-                PartitionArrived = OnPartitionArrived,
-                AppChanged = OnAppChanged,
                 Deployer = Deployer,
                 Triggers = Triggers,
-                Readiness = Readiness,
             }
         );
-        DeadLetters = Member?.DeadLetters ?? OwnDeadLetters;
     }
 
     /// <summary>The node's number in its cluster. A single node has the number 1.</summary>
-    public NodeId Id => new(_parts.Settings.NodeId);
+    public NodeId Id => new(_node.Parts.Settings.NodeId);
 
-    public AppCatalog Catalog { get; }
+    public AppCatalog Catalog => _node.Catalog;
 
     /// <summary>Tracks the background work that fails repeatedly.</summary>
-    public BackgroundHealth Health { get; }
+    public BackgroundHealth Health => _node.Health;
 
     /// <summary>Collects function statistics and keeps instances warm.</summary>
-    public AppWarming Warming { get; }
+    public AppWarming Warming => _node.Warming;
 
     /// <summary>The node's connection to its cluster. Null for a single node.</summary>
-    public IClusterConnection? Connection { get; }
+    public IClusterConnection? Connection => _node.Connection;
 
     /// <summary>The node's membership in its cluster. Null for a single node.</summary>
     public IClusterMember? Member { get; }
 
     public AppDeployer Deployer { get; }
 
-    public Backlog Backlog { get; }
+    public Backlog Backlog => _node.Backlog;
 
-    public CascadeRegistry Cascades { get; }
+    public CascadeRegistry Cascades => _node.Cascades;
 
-    public FunctionInvoker Invoker => Runner.Invoker;
+    public FunctionInvoker Invoker => _execution.Invoker;
 
-    public LockLeases Locks { get; }
+    public ReplayCalls Replays => new(Runner, _execution.Finder, Readiness);
 
-    public FunctionRunner Runner { get; }
+    public LockLeases Locks => _writes.Locks;
+
+    public FunctionRunner Runner => _execution.Runner;
 
     /// <summary>The store. In a cluster, this is the store of all nodes.</summary>
-    public IStorageEngine Engine => _parts.Engine;
+    public IStorageEngine Engine => _node.Parts.Engine;
 
     /// <summary>
     /// Functions that were started by an event and are still running after their timeout. A function
     /// is listed once for each overdue run.
     /// </summary>
     public IEnumerable<FunctionAddress> Overdue =>
-        _parts.Runtimes.OfType<IOverdueSource>().SelectMany(runtime => runtime.Overdue.Functions);
+        _node
+            .Parts.Runtimes.OfType<IOverdueSource>()
+            .SelectMany(runtime => runtime.Overdue.Functions);
 
     /// <summary>Statistics about the runs of the node's functions.</summary>
     public RunStatistics Runs => Runner.Listeners.Runs;
@@ -260,16 +122,16 @@ internal sealed partial class Node : IAsyncDisposable
     public TriggerSwitch Triggers { get; }
 
     /// <summary>Finds functions that do not exist but are the target of timers or events.</summary>
-    public MissingFunctions Missing { get; }
+    public MissingFunctions Missing => _timers.Missing;
 
     /// <summary>Detects a system clock that was set back.</summary>
-    public ClockGuard Clock { get; }
+    public ClockGuard Clock => _timers.Clock;
 
     /// <summary>The dead letters of all nodes.</summary>
-    public IDeadLetters DeadLetters { get; }
+    public IDeadLetters DeadLetters => Member?.DeadLetters ?? OwnDeadLetters;
 
     /// <summary>The dead letters of this node.</summary>
-    public IDeadLetters OwnDeadLetters { get; }
+    public IDeadLetters OwnDeadLetters => _events.DeadLetters;
 
     /// <summary>Earlier values of the keys in this node's partitions.</summary>
     public KeyHistory KeyHistory { get; }
@@ -278,7 +140,7 @@ internal sealed partial class Node : IAsyncDisposable
     public InvocationHistory? History => Runner.Listeners.History;
 
     /// <summary>The events that wait or run on this node.</summary>
-    public EventQueues Events { get; }
+    public EventQueues Events => _events.Queues;
 
     /// <summary>The jobs of all nodes.</summary>
     public NodeJobs Jobs { get; }
@@ -290,18 +152,27 @@ internal sealed partial class Node : IAsyncDisposable
     public DetachedCalls Detached { get; }
 
     /// <summary>A random number that identifies this start of the node.</summary>
-    public ulong BootId { get; }
+    public ulong BootId => _node.BootId;
 
     /// <summary>
     /// Tracks whether the node is ready to serve calls. Initializes the node on demand if the node is
     /// used before the host has started it.
     /// </summary>
-    public NodeReadiness Readiness { get; }
+    public NodeReadiness Readiness => _node.Readiness;
 
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => Readiness.IsReady && Volatile.Read(ref _stops) == 0;
 
-    public AppTimers Timers(string app) => new(app, _commits, Readiness);
+    public IKvStore Store(string app) =>
+        _stores.GetOrAdd(
+            app,
+            name => new AppKvStore(name, _writes.Commits, Locks, _writes.Blobs, Readiness)
+            {
+                Entities = _node.Parts.Entities.Of(name),
+            }
+        );
+
+    public AppTimers Timers(string app) => new(app, _writes.Commits, Readiness);
 
     /// <summary>
     /// Opens the store, deploys the apps, recovers pending events, and starts to serve.
@@ -335,14 +206,18 @@ internal sealed partial class Node : IAsyncDisposable
     /// <exception cref="StorageException">The store cannot be opened.</exception>
     public async Task OpenAsync(Func<Task> deploy, CancellationToken ct)
     {
-        await _parts.Engine.OpenAsync(new CommitListeners(Events, _deadlines), _parts.Time, ct);
+        await _node.Parts.Engine.OpenAsync(
+            new CommitListeners(Events, _timers.Deadlines),
+            _node.Parts.Time,
+            ct
+        );
         await Clock.OpenAsync(ct);
-        _parts.History?.Open();
-        _eventMetrics.ObserveDeferred(_parts.Engine);
+        _node.Parts.History?.Open();
+        _events.Parts.Metrics.ObserveDeferred(_node.Parts.Engine);
         Triggers.Recover();
         if (Triggers.ArePaused)
         {
-            Log.TriggersPaused(_parts.Loggers.CreateLogger<Node>());
+            Log.TriggersPaused(_node.Parts.Loggers.CreateLogger<Node>());
         }
 
         await _layouts.StartAsync(deploy);
@@ -352,9 +227,9 @@ internal sealed partial class Node : IAsyncDisposable
             await _layouts.CheckClusterAsync(Catalog, ct);
         }
 
-        await _handover.OpenAllAsync(ct);
-        _collector.SignalAll();
-        await _timers.StartAsync();
+        await _events.Handover.OpenAllAsync(ct);
+        _writes.Collector.SignalAll();
+        await _timers.Setup.StartAsync();
         Missing.Check();
         Readiness.Set();
     }
@@ -367,8 +242,8 @@ internal sealed partial class Node : IAsyncDisposable
         using var outside = CallerContext.Suspend();
         if (Volatile.Read(ref _stops) == 0)
         {
-            Events.Begin(_dispatcher);
-            _deadlines.Start();
+            Events.Begin(_execution.Dispatcher);
+            _timers.Deadlines.Start();
             Clock.Start();
         }
     }
@@ -409,23 +284,23 @@ internal sealed partial class Node : IAsyncDisposable
         }
 
         await StopAsync(new CancellationToken(canceled: true));
-        _deadlines.Dispose();
+        _timers.Deadlines.Dispose();
         Clock.Dispose();
         Events.Dispose();
         Warming.Dispose();
         Member?.Dispose();
         Connection?.Dispose();
-        _spans.Dispose();
+        _node.Spans.Dispose();
         _stopping.Dispose();
     }
 
     private async Task StopOnceAsync(CancellationToken ct)
     {
         Readiness.Cancel();
-        Invoker.Stop();
-        _deadlines.Stop();
-        _collector.Dispose();
-        _tasks.Stop();
+        _execution.Finder.Stop();
+        _timers.Deadlines.Stop();
+        _writes.Collector.Dispose();
+        _node.Tasks.Stop();
         Cascades.Stop();
         var retiring = Deployer.RetireAllAsync();
         try
@@ -446,14 +321,14 @@ internal sealed partial class Node : IAsyncDisposable
             await Member.StopAsync();
         }
 
-        _parts.Closing.BeginClosing();
+        _node.Parts.Closing.BeginClosing();
         if (History is { } history)
         {
             await history.FlushAsync();
-            _parts.History?.Dispose();
+            _node.Parts.History?.Dispose();
         }
 
-        await _parts.Engine.DisposeAsync();
+        await _node.Parts.Engine.DisposeAsync();
     }
 
     /// <summary>
@@ -463,33 +338,45 @@ internal sealed partial class Node : IAsyncDisposable
     /// </summary>
     private async Task WaitForCancelledAsync(Task retiring)
     {
-        var timeout = _parts.Settings.CancelTimeout;
+        var timeout = _node.Parts.Settings.CancelTimeout;
         try
         {
-            await retiring.WithinAsync(timeout, _parts.Time);
+            await retiring.WithinAsync(timeout, _node.Parts.Time);
         }
         catch (TimeoutException)
         {
-            Log.StopAbandoned(_parts.Loggers.CreateLogger<Node>(), timeout);
+            Log.StopAbandoned(_node.Parts.Loggers.CreateLogger<Node>(), timeout);
         }
     }
 
-    /// <summary>Called when a partition has arrived from another node.</summary>
-    private void OnPartitionArrived(PartitionId partition)
-    {
-        _collector.OnPartitionArrived(partition);
-        OnAppChanged(partition.App);
-    }
+    private static AppDeployer CreateDeployer(
+        NodeFoundation node,
+        NodeEvents events,
+        NodeTimers timers,
+        PartitionLayoutCheck layouts
+    ) =>
+        new(
+            node.Catalog,
+            new AppLoader(node.Catalog, node.Parts.Runtimes)
+            {
+                Schedulers = node.Parts.Schedulers,
+                Logger = node.Parts.Loggers.CreateLogger<AppLoader>(),
+            },
+            node.Parts.Time,
+            node.Parts.Settings.DrainTimeout,
+            node.Parts.Threads,
+            node.Parts.Loggers.CreateLogger<AppDeployer>(),
+            app =>
+            {
+                timers.OnAppChanged(app);
 
-    private void CheckMissing()
-    {
-        // Skip the check during startup. It would report the functions of apps that are not deployed
-        // yet as missing.
-        if (Readiness.IsReady)
+                // Resume the app's suspended functions, because the new version may have fixed
+                // their failures.
+                events.Queues.Keeper.Suspended.Resume(app);
+            }
+        )
         {
-            Missing.Check();
-        }
-    }
-
-    private bool IsLocal(PartitionId partition) => Connection?.IsLocal(partition) ?? true;
+            Metrics = new DeploymentMetrics(node.Parts.Meters),
+            DataCheck = layouts,
+        };
 }

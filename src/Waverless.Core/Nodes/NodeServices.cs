@@ -10,57 +10,67 @@ using Waverless.Timers;
 namespace Waverless.Nodes;
 
 /// <summary>Services that a node passes to the cluster layer when it joins a cluster.</summary>
-internal sealed record NodeServices
+internal sealed class NodeServices(
+    NodeFoundation node,
+    NodeEvents events,
+    NodeWrites writes,
+    NodeExecution execution,
+    NodeTimers timers
+)
 {
     /// <summary>
     /// Dependencies of the node, including a storage engine that can access the data of the whole
     /// cluster.
     /// </summary>
-    public required NodeParts Parts { get; init; }
+    public NodeParts Parts => node.Parts;
 
-    public required AppCatalog Catalog { get; init; }
+    public AppCatalog Catalog => node.Catalog;
 
     /// <summary>Identifies this start of the node.</summary>
-    public required ulong BootId { get; init; }
+    public ulong BootId => node.BootId;
 
-    public required AppWarming Warming { get; init; }
+    public AppWarming Warming => node.Warming;
 
-    public required FunctionInvoker Invoker { get; init; }
+    public FunctionInvoker Invoker => execution.Invoker;
 
-    public required FunctionRunner Runner { get; init; }
+    public FunctionRunner Runner => execution.Runner;
 
-    public required CommitPipeline Commits { get; init; }
+    public CommitPipeline Commits => writes.Commits;
 
-    public required BlobStore Blobs { get; init; }
+    public BlobStore Blobs => writes.Blobs;
 
-    public required CascadeRegistry Cascades { get; init; }
+    public CascadeRegistry Cascades => node.Cascades;
 
-    public required BackgroundTasks Tasks { get; init; }
+    public BackgroundTasks Tasks => node.Tasks;
 
     /// <summary>Loads and releases the events of partitions that move.</summary>
-    public required PartitionHandover Handover { get; init; }
+    public PartitionHandover Handover => events.Handover;
 
-    public required DeadlineDriver Deadlines { get; init; }
+    public DeadlineDriver Deadlines => timers.Deadlines;
 
-    public required LockLeases Locks { get; init; }
+    public LockLeases Locks => writes.Locks;
 
     /// <summary>The dead letters of this node.</summary>
-    public required IDeadLetters DeadLetters { get; init; }
+    public IDeadLetters DeadLetters => events.DeadLetters;
 
     /// <summary>Called when this node has become the owner of a partition.</summary>
-    public required Action<PartitionId> PartitionArrived { get; init; }
+    public void PartitionArrived(PartitionId partition)
+    {
+        writes.Collector.OnPartitionArrived(partition);
+        AppChanged(partition.App);
+    }
 
     /// <summary>
     /// Called when an app has changed on other nodes, or when its timers have a new owner.
     /// </summary>
-    public required Action<string> AppChanged { get; init; }
+    public void AppChanged(string app) => timers.OnAppChanged(app);
 
     public required AppDeployer Deployer { get; init; }
 
     /// <summary>Pauses and resumes the triggers of this node.</summary>
     public required TriggerSwitch Triggers { get; init; }
 
-    public required NodeReadiness Readiness { get; init; }
+    public NodeReadiness Readiness => node.Readiness;
 
     /// <summary>Task that completes when the node serves calls.</summary>
     public Task Ready => Readiness.Task;

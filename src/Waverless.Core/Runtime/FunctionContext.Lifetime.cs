@@ -74,7 +74,7 @@ public sealed partial class FunctionContext
                 return present;
             }
 
-            (_host as InvocationHost)?.ExpectLogs();
+            (_host as INodeHost)?.ExpectLogs();
             var fresh = _environment.Scopes.CreateScope();
             _environment.Carried?.Write(fresh.ServiceProvider, _call.Carried);
             if (_environment.HasClients)
@@ -167,7 +167,7 @@ public sealed partial class FunctionContext
     /// <exception cref="InvocationRefusedException">
     /// The function cannot have a database transaction.
     /// </exception>
-    internal void DemandTransaction() => (_host as ITransactionHost)?.DemandTransaction();
+    internal void DemandTransaction() => (_host as INodeHost)?.DemandTransaction();
 
     /// <summary>
     /// Returns the database error that caused an exception in the function. Null if the exception has

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -52,9 +53,7 @@ public sealed partial class FunctionContext
 
     /// <summary>Returns an exception whose text contains no sensitive values of the input.</summary>
     internal Exception MaskSecrets(Exception exception) =>
-        InvocationSecrets
-            .Of(_call, (_host as InvocationHost)?.Runner.Commits.Catalog, Payload)
-            ?.Mask(exception)
+        InvocationSecrets.Of(_call, (_host as INodeHost)?.Catalog, Payload)?.Mask(exception)
         ?? exception;
 
     private void AddSensitive(ImmutableArray<string> names)

@@ -425,7 +425,7 @@ public sealed partial class FunctionContext
             var bytesMax = _call.Function.Limits.Body;
             var bytes = await PayloadStream.ReadAsync(reader, bytesMax, Address, Deadline.Token);
             Payload = Payload.From(bytes, Payload.ContentType);
-            (_host as InvocationHost)?.SetBuffered(Payload);
+            (_host as INodeHost)?.Logs.SetBuffered(Payload);
         }
     }
 

@@ -100,3 +100,19 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
 
     private sealed record CachedChoice(ClusterSnapshot Cluster, AffinityChoice Choice);
 }
+
+internal static class AffinityFilterAttachment
+{
+    private static readonly Attachment<AffinityFilter> Slot = new();
+
+    extension(DeployedFunction function)
+    {
+        /// <summary>Selects the cluster nodes that may run the function.</summary>
+        public AffinityFilter Affinity =>
+            Slot.Find(ref function.Attachments)
+            ?? Slot.Add(
+                ref function.Attachments,
+                new(function.Address, function.Manifest.Affinity)
+            );
+    }
+}

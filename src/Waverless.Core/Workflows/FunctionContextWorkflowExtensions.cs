@@ -35,7 +35,7 @@ public static class FunctionContextWorkflowExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var host =
-            context.Host as IWorkflowHost
+            (context.Host as INodeHost)?.Workflows
             ?? throw new NotSupportedException("This host does not support workflows.");
         var id = options?.Id ?? host.Records.NewKey();
         var json = JsonCodec.WritePayload(input, type);

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Nodes;
+using Waverless.Scheduling.Characters;
 using Waverless.Views;
 
 namespace Waverless.Hosting.Views;

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Waverless.Cluster;
 using Waverless.Hosting.Threads;
 using Waverless.Nodes;
+using Waverless.Scheduling.Warming;
 
 namespace Waverless.Hosting.Views;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.History;
 using Waverless.Invocations;
 
 namespace Waverless.Testing.Records;
@@ -87,7 +88,7 @@ internal sealed class NodeRecorder : IInvocationObserver
         var message = new TestMessage
         {
             Function = function,
-            Payload = RequestInput.PayloadOf(record).ToArray(),
+            Payload = record.Body.ToArray(),
             Sent = sent,
             Json = Json,
             Due = DateTimeOffset.FromUnixTimeMilliseconds(pending.SinceMs),
@@ -130,7 +131,7 @@ internal sealed class NodeRecorder : IInvocationObserver
     )
     {
         var record = window.Pending[index].Record;
-        var payload = record.Kind.IsKeyChange() ? record.Key : RequestInput.PayloadOf(record);
+        var payload = record.Kind.IsKeyChange() ? record.Key : record.Body;
         var hasFailed = result.IsCompleted && !window.Succeeded(index);
         var failure =
             window.FailureAt(index)

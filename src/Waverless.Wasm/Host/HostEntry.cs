@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Waverless.Invocations;
+using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
 
@@ -49,7 +50,7 @@ internal static unsafe class HostEntry
         {
             guest = GuestContext.From(state);
             *ticksUntilNext = 1;
-            (guest.Host as ICooperativeHost)?.Yield();
+            (guest.Host as INodeHost)?.Yield();
             guest.ThrowIfInterrupted();
             return 0;
         }

@@ -31,9 +31,13 @@ public sealed class CallVersionTests
             var requests = new PeerRequests();
 
             // Simulates a lookup of the version just before the switch.
-            new CallRequests(node.Node.Invoker, new(node.Id), _ => old, sim.Loop.Clock).Serve(
-                requests
-            );
+            new CallRequests(
+                node.Node.Invoker,
+                node.Node.Runner.Calls,
+                new(node.Id),
+                _ => old,
+                sim.Loop.Clock
+            ).Serve(requests);
             var inOld = await node.On(() => AskAsync(requests, old.Version.Hash));
             Assert.False(inOld.OtherVersion);
             Assert.Equal("v1", inOld.Body.ToStringUtf8());

@@ -180,7 +180,7 @@ public sealed class InvokerTests
 
             Assert.Equal(InvocationStatus.Overloaded, result.Status);
             Assert.Contains("at depth 17", result.Error, StringComparison.Ordinal);
-            Assert.Equal(FunctionInvoker.CallDepthMax, deepest);
+            Assert.Equal(NestedCalls.CallDepthMax, deepest);
             Assert.Equal(0, node.Node.Catalog.Current.Apps["app"].Functions["again"].Gate.Active);
         });
     }

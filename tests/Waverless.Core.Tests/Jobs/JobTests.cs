@@ -2,6 +2,7 @@ using System.Text.Json;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Simulation;
 
 namespace Waverless.Jobs;
@@ -342,7 +343,7 @@ public sealed class JobTests
                 f => f.Rpc().Sends("other/echo"),
                 async call =>
                 {
-                    var id = ((IJobHost)call.Host).NewJobId("other/echo", JobOptions.Default);
+                    var id = ((INodeHost)call.Host).NewJobId("other/echo", JobOptions.Default);
                     var payload = System.Text.Encoding.UTF8.GetBytes(call.Text);
                     await call.CommitAsync(
                         new KvBatch().EnqueueJob($"{id}", "other/echo", payload)

@@ -45,16 +45,4 @@ internal static class HostExtensions
         var checks = host.Services.GetRequiredService<HealthCheckService>();
         return (await checks.CheckHealthAsync(Ct)).Entries.Values.MinBy(entry => entry.Status);
     }
-
-    public static Task UntilAsync(Func<bool> condition) =>
-        UntilAsync(() => Task.FromResult(condition()));
-
-    public static async Task UntilAsync(Func<Task<bool>> condition, Func<string>? otherwise = null)
-    {
-        for (var tries = 0; !await condition(); tries++)
-        {
-            Assert.True(tries < 1_200, otherwise?.Invoke() ?? "the condition was not met");
-            await Task.Delay(50, Ct);
-        }
-    }
 }

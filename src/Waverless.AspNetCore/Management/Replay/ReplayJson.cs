@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Apps;
 using Waverless.History;
 using Waverless.Invocations;
 

@@ -27,6 +27,7 @@ internal sealed class DeployedApp
 
     // The catalog holds one reference, which is released when the version is replaced.
     private int _references = 1;
+    private Attachments _attachments;
 
     public DeployedApp(
         AppVersion version,
@@ -65,6 +66,8 @@ internal sealed class DeployedApp
 
     public ILoadedApp Loaded { get; }
 
+    public ref Attachments Attachments => ref _attachments;
+
     public TimeProvider Time { get; }
 
     /// <summary>
@@ -89,9 +92,6 @@ internal sealed class DeployedApp
 
     /// <summary>Storage quota of each partition. Null if the manifest has no quota.</summary>
     public AppQuota? QuotaPerPartition { get; }
-
-    /// <summary>Tracks the app's warm instances on this node.</summary>
-    public AppWarmth Warmth { get; } = new();
 
     /// <summary>Number of running and waiting invocations.</summary>
     public int Active => Math.Max(0, Volatile.Read(ref _references) - 1);

@@ -16,6 +16,7 @@ internal sealed class DeployedFunction
 {
     private readonly bool _reachesOtherApps;
     private SensitiveFields? _sensitive;
+    private Attachments _attachments;
 
     public DeployedFunction(DeployedApp app, FunctionManifest manifest, int index, Gate gate)
     {
@@ -26,11 +27,8 @@ internal sealed class DeployedFunction
         Address = new FunctionAddress(app.Manifest.Name, manifest.Name);
         Utf8Address = Encoding.UTF8.GetBytes(Address.ToString());
         Capabilities = CapabilitySet.Create(app.Manifest, manifest, app.FindManifest);
-        Statistics = new FunctionStatistics(app.Time);
-        Sampler = new HistorySampler(app.Time.TimestampFrequency);
         _sensitive = SensitiveFields.Of(manifest.Sensitive);
         _reachesOtherApps = manifest.Kvs.Any(grant => grant.Pattern.App is not null);
-        Affinity = new AffinityFilter(Address, manifest.Affinity);
         IsDirect = app.Loaded.Traits.ServesHttp && manifest.IsDirect;
         Commit = DirectRules.CommitOf(manifest, app.Loaded.Traits);
         IsStateless =
@@ -56,42 +54,14 @@ internal sealed class DeployedFunction
     /// </summary>
     public CapabilitySet Capabilities { get; private set; }
 
+    public ref Attachments Attachments => ref _attachments;
+
     public Gate Gate { get; }
-
-    public FunctionStatistics Statistics { get; }
-
-    /// <summary>Selects the successful invocations that are stored in the history.</summary>
-    public HistorySampler Sampler { get; }
 
     /// <summary>
     /// Fields whose values must not be stored in the history. Null if there are none.
     /// </summary>
     public SensitiveFields? Sensitive => Volatile.Read(ref _sensitive);
-
-    /// <summary>
-    /// Decides whether to include the value of the triggering key when an event is sent to another
-    /// node to run there.
-    /// </summary>
-    public ValuePrefetchPolicy ValuePrefetch { get; } = new();
-
-    /// <summary>Selects the cluster nodes that may run the function.</summary>
-    public AffinityFilter Affinity { get; }
-
-    /// <summary>Recorded run times and data sizes. Null if nothing was recorded yet.</summary>
-    public FunctionProfile? Profile { get; set; }
-
-    /// <summary>Counters for the function's invocations. Null if nothing was counted yet.</summary>
-    public FunctionRuns? Runs { get; set; }
-
-    /// <summary>Metric labels of the function. Null if nothing was measured yet.</summary>
-    public FunctionLabels? Labels { get; set; }
-
-    /// <summary>Properties of the function that schedulers use to select a node.</summary>
-    public FunctionCharacter Character =>
-        (Profile?.Current.Means ?? default) with
-        {
-            IsStateless = IsStateless,
-        };
 
     public CommitMode Commit { get; }
 

@@ -10,7 +10,7 @@ namespace Waverless.Apps;
 internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigger)
 {
     /// <summary>Hash of the function's address, used as the key of recorded statistics.</summary>
-    public ulong Hash { get; } = FunctionStatisticsTable.HashOf(Function);
+    public ulong Hash { get; } = FrozenHash.Of(Function.App, Function.Function);
 
     /// <summary>Hash of the app's name.</summary>
     public ulong AppHash { get; } = FrozenHash.Of(Function.App);

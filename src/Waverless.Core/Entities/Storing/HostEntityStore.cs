@@ -27,11 +27,11 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
         where T : class, IEntity<T>
     {
         ArgumentNullException.ThrowIfNull(store);
-        (store as AppKvStore)?.Entities?.Add(EntityKind<T>.Instance);
+        (store as IIndexingStore)?.Entities?.Add(EntityKind<T>.Instance);
     }
 
     public void RequestBuild(EntityKind kind) =>
-        (store as AppKvStore)?.Entities?.RequestBuild(kind);
+        (store as IIndexingStore)?.Entities?.RequestBuild(kind);
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => store.GetAsync(key, ct);
 
@@ -40,7 +40,9 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
     public ValueTask<CommitResult> CommitAsync(KvBatch batch) => store.CommitAsync(batch, ct);
 
     public ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) =>
-        store is AppKvStore own ? own.CommitQuietlyAsync(batch, ct) : store.CommitAsync(batch, ct);
+        store is IIndexingStore own
+            ? own.CommitQuietlyAsync(batch, ct)
+            : store.CommitAsync(batch, ct);
 
     public async ValueTask<IndexState> ExpectStateAsync(KvKey key)
     {
@@ -59,4 +61,14 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
     public StoredEntity? GetCached(KvKey key) => _cache.Find(key);
 
     public void SetCached(KvKey key, StoredEntity? entity) => _cache.Set(key, entity);
+}
+
+/// <summary>A store of a node, which can build indexes in the background.</summary>
+internal interface IIndexingStore
+{
+    /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
+    AppEntities? Entities { get; }
+
+    /// <summary>Commits a batch without starting functions.</summary>
+    ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct);
 }

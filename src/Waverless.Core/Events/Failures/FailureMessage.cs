@@ -22,9 +22,7 @@ internal static class FailureMessage
     public static byte[] Of(DeadLetter letter)
     {
         var payload =
-            letter.Record.Kind == EventKind.Message
-                ? RequestInput.PayloadOf(letter.Record)
-                : letter.Record.Payload;
+            letter.Record.Kind == EventKind.Message ? letter.Record.Body : letter.Record.Payload;
         var isOmitted = payload.Length > PayloadBytesMax;
         var record = letter.Record with { Payload = isOmitted ? default : payload };
         var into = new ArrayBufferWriter<byte>(1024);

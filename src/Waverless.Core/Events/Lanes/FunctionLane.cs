@@ -10,22 +10,10 @@ namespace Waverless.Events;
 /// and other events run in parallel. Up to <see cref="DrainsMax"/> processing loops (drains) run on
 /// the <see cref="LaneDispatcher"/>. Each loop runs until no event is left.
 /// </summary>
-internal sealed partial class FunctionLane : IDisposable
+internal sealed class FunctionLane : IDisposable
 {
     /// <summary>Maximum number of processing loops (drains) per lane.</summary>
     private const int DrainsMax = 32;
-
-    /// <summary>
-    /// Maximum number of times that a processing loop polls for an event whose commit is still
-    /// being written. The polls take about 0.1 ms in total.
-    /// </summary>
-    private const int PollsMax = 100;
-
-    /// <summary>
-    /// Idle time after which the worker threads are assumed to be asleep. The lane then wakes a thread
-    /// while the next event is still being committed.
-    /// </summary>
-    private static readonly TimeSpan IdleThreshold = TimeSpan.FromMilliseconds(0.5);
 
     private readonly Lock _lock = new();
     private readonly EventParts _parts;
@@ -34,11 +22,9 @@ internal sealed partial class FunctionLane : IDisposable
     private readonly LaneReader _reader;
     private readonly LaneWindow _window;
     private readonly LaneDelays _delays;
+    private readonly LanePolling _polling;
     private int _drains;
-    private bool _isPolling;
     private bool _isSuspended;
-    private int _arrivals;
-    private long _idleSince;
 
     public FunctionLane(PartitionInbox inbox, string function, EventParts parts)
     {
@@ -51,6 +37,7 @@ internal sealed partial class FunctionLane : IDisposable
         _reader = new LaneReader(inbox, this, parts, _queue, _postponed, _lock);
         _window = new LaneWindow(this, parts, _queue);
         _delays = new LaneDelays(inbox, this, parts);
+        _polling = new LanePolling(_queue, parts.Tasks);
     }
 
     public PartitionInbox Inbox { get; }
@@ -80,6 +67,18 @@ internal sealed partial class FunctionLane : IDisposable
         set => Volatile.Write(ref _isSuspended, value);
     }
 
+    /// <inheritdoc cref="LaneQueue.HasBacklog"/>
+    public bool HasBacklog
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _queue.HasBacklog;
+            }
+        }
+    }
+
     private bool IsHeld => _parts.Switch.IsHeld || Inbox.IsHeld || IsSuspended;
 
     /// <summary>
@@ -90,14 +89,13 @@ internal sealed partial class FunctionLane : IDisposable
     {
         lock (_lock)
         {
-            var isAwake = _drains > 0 || _parts.Tasks.Elapsed(_idleSince) < IdleThreshold;
-            if (isAwake || IsHeld || !_window.IsOpen)
+            if (_drains > 0 || _polling.IsAwake || IsHeld || !_window.IsOpen)
             {
                 return;
             }
 
             BeginDrain();
-            _isPolling = true;
+            _polling.IsPolling = true;
         }
 
         StartDrain();
@@ -124,7 +122,7 @@ internal sealed partial class FunctionLane : IDisposable
 
             if (!isDue)
             {
-                _arrivals++;
+                _polling.OnArrived();
                 (wake, read) = (NeedsDrain(returning: 0), _reader.TryBegin());
             }
         }
@@ -224,16 +222,16 @@ internal sealed partial class FunctionLane : IDisposable
         out List<PendingEvent>? window
     )
     {
-        if (Volatile.Read(ref _isPolling))
+        if (_polling.IsPolling)
         {
-            PollForEvent();
+            _polling.Poll();
         }
 
         bool read;
         bool taken;
         lock (_lock)
         {
-            _isPolling = false;
+            _polling.IsPolling = false;
             (pending, window) = (null, null);
             var onlyHeld = _postponed.IsFull;
             taken = !IsHeld && _window.IsOpen && _queue.TryTake(onlyHeld, out pending);
@@ -246,7 +244,7 @@ internal sealed partial class FunctionLane : IDisposable
             if (!taken)
             {
                 _drains--;
-                _idleSince = _parts.Tasks.Timestamp;
+                _polling.OnIdle();
             }
         }
 
@@ -280,7 +278,7 @@ internal sealed partial class FunctionLane : IDisposable
         bool isCursorDue;
         lock (_lock)
         {
-            isCursorDue = _queue.Untrack(former);
+            isCursorDue = _queue.Cursors.Untrack(former);
             _postponed.Add(pending);
         }
 
@@ -312,8 +310,7 @@ internal sealed partial class FunctionLane : IDisposable
         lock (_lock)
         {
             _queue.Release(pending);
-            wake = NeedsDrain(returning: 1);
-            read = _reader.TryBegin();
+            (wake, read) = (NeedsDrain(returning: 1), _reader.TryBegin());
         }
 
         StartWork(wake, read);
@@ -327,8 +324,7 @@ internal sealed partial class FunctionLane : IDisposable
         lock (_lock)
         {
             _queue.Release(window);
-            wake = NeedsDrain(returning: 1);
-            read = _reader.TryBegin();
+            (wake, read) = (NeedsDrain(returning: 1), _reader.TryBegin());
         }
 
         StartWork(wake, read);
@@ -372,7 +368,7 @@ internal sealed partial class FunctionLane : IDisposable
             for (var index = 0; index < events.Count; index++)
             {
                 _postponed.Remove(events[index]);
-                isCursorDue |= _queue.Untrack(events[index]);
+                isCursorDue |= _queue.Cursors.Untrack(events[index]);
             }
 
             wake = wasFull && NeedsDrain(returning: 0);
@@ -396,7 +392,7 @@ internal sealed partial class FunctionLane : IDisposable
     {
         lock (_lock)
         {
-            _queue.AddCursors(commit, Utf8Function);
+            _queue.Cursors.AddTo(commit, Utf8Function);
         }
     }
 
@@ -420,6 +416,25 @@ internal sealed partial class FunctionLane : IDisposable
         }
     }
 
+    /// <summary>Returns the events in memory that wait behind a running event, in order.</summary>
+    /// <param name="running">The running event.</param>
+    /// <param name="arrived">Runs once in the background when a further event begins to wait.</param>
+    public List<PendingEvent> Watch(PendingEvent running, Func<Task> arrived)
+    {
+        lock (_lock)
+        {
+            return _queue.Keys.Watch(running.OrderingKey, () => _parts.Tasks.Start(arrived));
+        }
+    }
+
+    public void Unwatch(PendingEvent running)
+    {
+        lock (_lock)
+        {
+            _queue.Keys.Unwatch(running.OrderingKey);
+        }
+    }
+
     /// <summary>Stops waiting for more events, so that the current batch can start.</summary>
     public void CloseWindow()
     {
@@ -435,7 +450,7 @@ internal sealed partial class FunctionLane : IDisposable
     /// <param name="returning">Number of loops that are about to take their next event.</param>
     private bool NeedsDrain(int returning)
     {
-        var open = _queue.ReadyCount - returning - (_isPolling ? 1 : 0);
+        var open = _queue.ReadyCount - returning - (_polling.IsPolling ? 1 : 0);
         if (IsHeld || _drains >= DrainsMax || (_drains > 0 ? open <= 0 : open < 0))
         {
             return false;
@@ -455,22 +470,6 @@ internal sealed partial class FunctionLane : IDisposable
         _drains++;
         _parts.Activity?.Enter();
     }
-
-    private void PollForEvent()
-    {
-        var before = Volatile.Read(ref _arrivals);
-        var wait = default(SpinWait);
-        for (var i = 0; i < PollsMax && !HasArrived(before); i++)
-        {
-            // Yields the core to other threads but does not sleep.
-            wait.SpinOnce(sleep1Threshold: -1);
-        }
-    }
-
-    private bool HasArrived(int before) =>
-        Volatile.Read(ref _arrivals) != before
-        || !Volatile.Read(ref _isPolling)
-        || _queue.ReadyCount > 0;
 
     private void StartWork(bool wake, bool read)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -12,7 +13,7 @@ namespace Waverless.Events;
 /// Blocked events can use at most half of the queue's memory. Events that do not fit stay on disk
 /// until there is room.
 /// </remarks>
-internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
+internal sealed class LaneQueue(int memoryMax, int bytesMax)
 {
     private readonly LaneFrontier _frontier = new();
     private readonly SpilledKeys _spilled = new();
@@ -21,25 +22,19 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     // Events that already hold their ordering key. They run first.
     private readonly Queue<PendingEvent> _next = new();
 
-    // The ordering keys in use, each with its queue of waiting events. The queue is null if no event
-    // waits for the key.
-    private readonly Dictionary<KvKey, PriorityQueue<PendingEvent, (ulong, int)>?> _held = [];
-    private readonly int _blockedMax = Math.Max(1, memoryMax / 2);
-    private readonly int _blockedOfKeyMax = Math.Max(1, memoryMax / 4);
-    private readonly int _blockedBytesMax = Math.Max(1, bytesMax / 2);
-    private int _blocked;
-    private long _blockedBytes;
+    // Number of events in _ready for each ordering key. Later events must not overtake them.
+    private readonly Dictionary<KvKey, int> _readyOfKey = [];
     private long _readyBytes;
-    private int _endedSinceCursor;
 
-    /// <summary>Number of ended events after which <see cref="AddCursors"/> must be called.</summary>
-    public const int EventsPerCursor = 1_024;
+    public OrderingKeys Keys { get; } = new(memoryMax, bytesMax);
+
+    public LaneCursors Cursors => field ??= new(_frontier, _spilled);
 
     /// <summary>Number of events in memory that are waiting to run.</summary>
-    public int Count => _ready.Count + _next.Count + _blocked;
+    public int Count => _ready.Count + _next.Count + Keys.Count;
 
     /// <summary>Estimated size in bytes of the events in memory that are waiting to run.</summary>
-    public long Bytes => _readyBytes + _blockedBytes;
+    public long Bytes => _readyBytes + Keys.Bytes;
 
     /// <summary>
     /// Time at which the oldest event began to wait, in Unix milliseconds. 0 if no event waits.
@@ -48,11 +43,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         _ready
             .UnorderedItems.Select(item => item.Element)
             .Concat(_next)
-            .Concat(
-                _held
-                    .Values.OfType<PriorityQueue<PendingEvent, (ulong, int)>>()
-                    .SelectMany(waiting => waiting.UnorderedItems.Select(item => item.Element))
-            )
+            .Concat(Keys.Waiting)
             .Select(pending => pending.SinceMs)
             .DefaultIfEmpty()
             .Min();
@@ -148,8 +139,8 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public void EndKeyRead(in SpilledKeyRead read, in EventPage page)
     {
         EventPosition? rest =
-            page.IsLast || !read.Covers(page.Last) ? null : NextPosition(page.Last);
-        var room = _blocked < _blockedMax ? _blockedOfKeyMax : 1;
+            page.IsLast || !read.Covers(page.Last) ? null : LaneCursors.NextPosition(page.Last);
+        var room = Keys.IsAtCountMax ? 1 : Keys.EventsPerKeyMax;
         foreach (var pending in page.Events)
         {
             if (!read.Covers(pending.Position))
@@ -162,14 +153,14 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
                 continue;
             }
 
-            if (room-- == 0 || (_blockedBytes >= _blockedBytesMax && _held[read.Key]?.Count > 0))
+            if (room-- == 0 || (Keys.IsAtBytesMax && Keys.CountOf(read.Key) > 0))
             {
                 rest = pending.Position;
                 break;
             }
 
             _frontier.BandOf(pending.Position.Priority).Outstanding.AddLate(pending.Position);
-            Block(pending);
+            Keys.Block(pending);
         }
 
         _spilled.EndRead(rest);
@@ -189,8 +180,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     /// Reserves the ordering key for an event that waits for its retry, unless another event holds
     /// the key.
     /// </summary>
-    public void Hold(PendingEvent pending) =>
-        pending.HoldsKey = !pending.IsOrdered || _held.TryAdd(pending.OrderingKey, null);
+    public void Hold(PendingEvent pending) => pending.HoldsKey = Keys.TryHold(pending);
 
     /// <summary>
     /// Queues an event that is due. The event runs as soon as its ordering key is free.
@@ -208,16 +198,16 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         }
         else
         {
-            Block(pending);
+            Keys.Block(pending);
         }
     }
 
     /// <summary>Adds a delayed message that has become ready, ordered by its priority.</summary>
     public void EnqueueDelayed(PendingEvent pending)
     {
-        if (pending.IsOrdered && _held.ContainsKey(pending.OrderingKey))
+        if (Keys.IsHeld(pending))
         {
-            Block(pending);
+            Keys.Block(pending);
             return;
         }
 
@@ -247,7 +237,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         {
             pending = TakeReady();
             _readyBytes -= pending.Bytes;
-            if (!pending.IsOrdered || _held.TryAdd(pending.OrderingKey, null))
+            if (Keys.TryHold(pending))
             {
                 (pending.HoldsKey, pending.FollowsSameKey) = (true, false);
                 return true;
@@ -301,7 +291,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
             }
 
             TakeReady();
-            if (!next!.IsOrdered || _held.TryAdd(next.OrderingKey, null))
+            if (Keys.TryHold(next))
             {
                 // No event held the ordering key, so no other events are waiting for it.
                 (next.HoldsKey, next.FollowsSameKey) = (true, false);
@@ -329,7 +319,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     {
         pending.HoldsKey = false;
         pending.FollowsSameKey = false;
-        Block(pending);
+        Keys.Block(pending);
     }
 
     /// <summary>
@@ -341,7 +331,7 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
     public void Release(PendingEvent pending)
     {
         pending.HoldsKey = false;
-        if (pending.IsOrdered && _held.ContainsKey(pending.OrderingKey))
+        if (Keys.IsHeld(pending))
         {
             TransferKey(pending.OrderingKey);
         }
@@ -367,66 +357,125 @@ internal sealed partial class LaneQueue(int memoryMax, int bytesMax)
         }
     }
 
-    /// <summary>
-    /// Stops tracking a deleted event. Returns whether <see cref="AddCursors"/> must be called.
-    /// </summary>
-    public bool Untrack(PendingEvent pending)
+    private bool MustWait(PendingEvent pending) =>
+        Keys.IsHeld(pending) && !_readyOfKey.ContainsKey(pending.OrderingKey);
+
+    /// <summary>Removes the first ready event.</summary>
+    private PendingEvent TakeReady()
     {
+        var pending = _ready.Dequeue();
         if (
-            pending.State != EventState.Ready
-            || !_frontier.TryFind(pending.Position.Priority, out var band)
+            pending.IsOrdered
+            && _readyOfKey.Remove(pending.OrderingKey, out var count)
+            && count > 1
         )
         {
-            return false;
+            _readyOfKey.Add(pending.OrderingKey, count - 1);
         }
 
-        band.Outstanding.Remove(pending.Position);
-        if (++_endedSinceCursor < EventsPerCursor)
+        return pending;
+    }
+
+    private void Enqueue(PendingEvent pending)
+    {
+        var position = pending.Position;
+        if (MustWait(pending))
         {
-            return false;
+            if (MustSpill(pending.OrderingKey))
+            {
+                _spilled.Add(pending.OrderingKey, position);
+                return;
+            }
+
+            Keys.Block(pending);
+        }
+        else
+        {
+            MakeReady(pending);
         }
 
-        _endedSinceCursor = 0;
-        return true;
+        _frontier.BandOf(position.Priority).Outstanding.Add(position);
+    }
+
+    private bool IsFirstOfKey(in KvKey key) => !_spilled.Contains(key) && Keys.CountOf(key) == 0;
+
+    /// <summary>
+    /// Returns whether further events that wait for the given ordering key must stay on disk instead
+    /// of being queued in memory.
+    /// </summary>
+    private bool MustSpill(in KvKey key) =>
+        _spilled.Contains(key)
+        || Keys.IsAtCountMax
+        || Keys.IsAtBytesMax
+        || Keys.CountOf(key) >= Keys.EventsPerKeyMax;
+
+    private void BlockOrSpill(PendingEvent pending)
+    {
+        // A scan later reloads the spilled events from disk, but it reads only events in the Ready
+        // state. Events in other states must therefore stay in memory.
+        if (pending.State != EventState.Ready || !MustSpill(pending.OrderingKey))
+        {
+            Keys.Block(pending);
+            return;
+        }
+
+        _frontier.BandOf(pending.Position.Priority).Outstanding.Remove(pending.Position);
+        _spilled.Add(pending.OrderingKey, pending.Position);
+    }
+
+    private void MakeReady(PendingEvent pending)
+    {
+        var position = pending.Position;
+        _ready.Enqueue(pending, (position.Priority, position.Revision, position.Ordinal));
+        _readyBytes += pending.Bytes;
+        if (pending.IsOrdered)
+        {
+            CollectionsMarshal.GetValueRefOrAddDefault(_readyOfKey, pending.OrderingKey, out _)++;
+        }
+    }
+
+    private void MakeNext(PendingEvent pending)
+    {
+        _next.Enqueue(pending);
+        _readyBytes += pending.Bytes;
     }
 
     /// <summary>
-    /// Adds the function's cursors to a commit. A cursor is a position below which the function has
-    /// no ready events.
+    /// Passes a held ordering key to the next event, or releases the key if no event waits for it.
     /// </summary>
-    public void AddCursors(Commit commit, ReadOnlySpan<byte> function)
+    private void TransferKey(in KvKey key)
     {
-        foreach (var band in _frontier.Bands)
+        if (Keys.TakeNext(key) is { } next)
         {
-            if (band.Last.Revision == 0)
-            {
-                continue;
-            }
-
-            var lowest = band.Outstanding.Lowest is { } known
-                ? band.Last with
-                {
-                    Revision = known.Revision,
-                    Ordinal = known.Ordinal,
-                }
-                : NextPosition(band.Last);
-            if (
-                _spilled.TryFindLowest(band.Priority, out var passed)
-                && (passed.Value.Revision, passed.Value.Ordinal).CompareTo(
-                    (lowest.Revision, lowest.Ordinal)
-                ) < 0
-            )
-            {
-                lowest = passed.Value;
-            }
-
-            commit.Cursor(function, lowest);
+            next.HoldsKey = true;
+            MakeNext(next);
+        }
+        else if (_spilled.Contains(key))
+        {
+            _spilled.RequestLoad(key);
+        }
+        else
+        {
+            Keys.Release(key);
         }
     }
 
-    private static EventPosition NextPosition(in EventPosition position) =>
-        position with
+    private void TakeSameKey(List<PendingEvent> window, PendingEvent first, int eventsMax)
+    {
+        while (
+            first.IsOrdered
+            && window.Count < eventsMax
+            && Keys.TakeNext(first.OrderingKey, window[0]) is { } next
+        )
         {
-            Ordinal = position.Ordinal + 1,
-        };
+            TakeSameKey(window, next);
+        }
+    }
+
+    private static void TakeSameKey(List<PendingEvent> window, PendingEvent next)
+    {
+        next.HoldsKey = true;
+        next.FollowsSameKey = true;
+        window.Add(next);
+    }
 }

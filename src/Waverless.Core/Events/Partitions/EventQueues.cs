@@ -207,7 +207,7 @@ internal sealed class EventQueues(EventParts parts, DeadLetterKeeper keeper)
             return;
         }
 
-        parts.Observer?.Committed(
+        parts.Committed?.Invoke(
             new FunctionAddress(inbox.Id.App, Encoding.UTF8.GetString(operation.Function)),
             pending
         );

@@ -219,8 +219,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         }
 
         var commit = new Commit();
-        commit.RequireAbsent(JobRecords.StoreKeyOf(job.Key), KeyArea.System);
-        parts.Jobs.Enqueued(commit, home, target.Function, record, job, target.DueMs);
+        parts.AddJobStatus(commit, home, target, record, job);
         await parts.Records.TryCommitAsync(home, commit);
     }
 

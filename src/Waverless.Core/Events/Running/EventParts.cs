@@ -33,8 +33,8 @@ internal sealed record EventParts
     /// </summary>
     public NodeActivity? Activity { get; init; }
 
-    /// <summary>Observer that is notified of committed events. Null if there is none.</summary>
-    public IInvocationObserver? Observer { get; init; }
+    /// <summary>Called for each committed event. Null if no test observes the node.</summary>
+    public Action<FunctionAddress, PendingEvent>? Committed { get; init; }
 
     /// <summary>Starts the per-function event queues (lanes) that have events to run.</summary>
     public required LaneSwitch Switch { get; init; }
@@ -54,8 +54,14 @@ internal sealed record EventParts
 
     public required EventMetrics Metrics { get; init; }
 
-    /// <summary>Writes the status of jobs.</summary>
-    public required JobRecords Jobs { get; init; }
+    /// <summary>Makes a commit store the status of a job from the outbox, unless the status exists.</summary>
+    public required Action<
+        Commit,
+        PartitionId,
+        OutboxTarget,
+        EventRecord,
+        JobTag
+    > AddJobStatus { get; init; }
 
     public required ILogger Logger { get; init; }
 

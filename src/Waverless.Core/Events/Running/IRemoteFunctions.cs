@@ -34,4 +34,9 @@ internal interface IRemoteFunctions
 }
 
 /// <summary>The outcome of an event whose function exists only on another node.</summary>
-internal readonly record struct RemoteRun(FunctionOutcome Outcome, EventTarget Function);
+internal readonly record struct RemoteRun(
+    InvocationResult Result,
+    bool CompletionCommitted,
+    bool IsConflict,
+    EventTarget Function
+);

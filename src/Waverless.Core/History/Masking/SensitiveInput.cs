@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -66,7 +67,7 @@ internal static class SensitiveInput
         List<string> found
     )
     {
-        CollectPayload(fields, new(RequestInput.PayloadOf(record)), null, found);
+        CollectPayload(fields, new(record.Body), null, found);
         CollectFailure(record, catalog, found);
     }
 

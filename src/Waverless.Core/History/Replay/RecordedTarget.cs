@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -25,7 +26,7 @@ internal static class RecordedTarget
         if (StoredIn(call) is { } stored)
         {
             var plain = Escape(stored.Path);
-            return stored.Query.Length == 0 || WebPayload.HasNoBody(stored.Method)
+            return stored.Query.Length == 0 || HttpHead.HasNoBody(stored.Method)
                 ? plain
                 : $"{plain}?{(isFull ? stored.Query : "")}";
         }
@@ -55,7 +56,7 @@ internal static class RecordedTarget
     /// </summary>
     private static bool IsPayload(InvocationRequest? request) =>
         request?.HttpHead is { IsQueryOnly: false } head
-        && (head.Query.Length == 0 || WebPayload.HasNoBody(request));
+        && (head.Query.Length == 0 || HttpHead.HasNoBody(request));
 
     /// <summary>
     /// Returns the query string with the route values appended, because a replay reads route values

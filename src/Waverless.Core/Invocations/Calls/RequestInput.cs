@@ -138,23 +138,6 @@ internal static class RequestInput
             : request.Payload;
 
     /// <summary>
-    /// Returns the payload of a message without the route values, headers, user and query string.
-    /// </summary>
-    public static ReadOnlyMemory<byte> PayloadOf(EventRecord message)
-    {
-        var payload = message.Payload;
-        foreach (var part in (ReadOnlySpan<EventFlags>)[EventFlags.Values, EventFlags.Query])
-        {
-            if ((message.Flags & part) != 0)
-            {
-                payload = payload[(payload.Span.IndexOf(Separator) + 1)..];
-            }
-        }
-
-        return payload;
-    }
-
-    /// <summary>
     /// Returns the part of a message that identifies the request. Headers and claims are not part of
     /// it, because they can differ when a client repeats a request.
     /// </summary>

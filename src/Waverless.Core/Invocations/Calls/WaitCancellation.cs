@@ -19,9 +19,6 @@ internal sealed class WaitCancellation : IDisposable
     public static WaitCancellation Of(Deadline deadline, TimeProvider time, CancellationToken ct) =>
         new(deadline, time, ct);
 
-    public static WaitCancellation Of(in FunctionCall call, TimeProvider time) =>
-        new(call.Invocation.Deadline, time, call.Cancellation);
-
     /// <summary>Cancels the wait immediately. Does nothing if the wait has ended.</summary>
     public void Cancel()
     {

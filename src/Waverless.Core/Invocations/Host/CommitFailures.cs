@@ -39,4 +39,8 @@ internal static class CommitFailures
                 ? $"Condition {result.FailedCondition} of '{function}' was not met at commit time."
                 : result.Reason ?? $"The result of the commit of '{function}' is unknown."
         );
+
+    /// <summary>Converts a failure of the store to the error of an invocation.</summary>
+    public static InvocationRefusedException ToException(StorageException failure) =>
+        new(StatusOf(failure), failure.Message);
 }

@@ -1,3 +1,5 @@
+using Waverless.Apps;
+
 namespace Waverless.Invocations;
 
 /// <summary>
@@ -81,4 +83,17 @@ internal sealed class FunctionStatistics(TimeProvider time)
     }
 
     private void RecordBlocked() => _penalty = BlockedPenalty;
+}
+
+internal static class FunctionStatisticsAttachment
+{
+    private static readonly Attachment<FunctionStatistics> Slot = new();
+
+    extension(DeployedFunction function)
+    {
+        /// <summary>Recent run times, which decide on the thread for the function.</summary>
+        public FunctionStatistics Statistics =>
+            Slot.Find(ref function.Attachments)
+            ?? Slot.Add(ref function.Attachments, new(function.App.Time));
+    }
 }

@@ -10,11 +10,8 @@ namespace Waverless.Invocations;
 /// Describes the end of an invocation for metrics, traces and the history. Created once per
 /// invocation, with a single read of the clock. Valid only during the notification.
 /// </summary>
-/// <param name="outcome">Outcome of the invocation.</param>
-internal readonly ref struct InvocationEnd(ref readonly FunctionOutcome outcome)
+internal readonly ref struct InvocationEnd
 {
-    private readonly ref readonly FunctionOutcome _outcome = ref outcome;
-
     /// <summary>Function that ran.</summary>
     public required DeployedFunction Function { get; init; }
 
@@ -22,10 +19,10 @@ internal readonly ref struct InvocationEnd(ref readonly FunctionOutcome outcome)
     public required Invocation Call { get; init; }
 
     /// <summary>Result for the caller.</summary>
-    public InvocationResult Result => _outcome.Result;
+    public required InvocationResult Result { get; init; }
 
     /// <summary>Whether the commit had a conflict. The function then runs again.</summary>
-    public bool IsConflict => _outcome.IsConflict;
+    public bool IsConflict { get; init; }
 
     /// <summary>Timestamp of the end on the node's clock.</summary>
     public required long At { get; init; }

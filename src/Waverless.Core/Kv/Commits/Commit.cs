@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
+using Waverless.Binary;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -9,19 +11,11 @@ namespace Waverless.Kv;
 /// Can be reused after <see cref="Clear"/>.
 /// </summary>
 /// <remarks>
-/// <para>
 /// The object keeps its operations in encoded form. Logs and messages between nodes contain the
 /// bytes of <see cref="Encoded"/>.
-/// </para>
-/// <para>
-/// Layout, little-endian, with sizes in bytes: version (1), flags (1), reserved (2), operation
-/// count (4), client (8), sequence (8), store time in Unix milliseconds (8), catalog version (8),
-/// and then the operations. Each operation consists of a <see cref="CommitTag"/> byte and its
-/// fields. The high bit of that byte marks a key of the system area. Numbers are encoded as LEB128,
-/// and byte strings have their length as a prefix.
-/// </para>
 /// </remarks>
-public sealed partial class Commit
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class Commit
 {
     internal const byte Version = 1;
     internal const int HeaderBytes = 40;
@@ -31,45 +25,39 @@ public sealed partial class Commit
     /// </summary>
     internal const byte SystemBit = 0x80;
 
-    // Maximum size of a buffer that is kept for reuse. A commit with the largest allowed value fits
-    // within this size. Allocating a new buffer for each such commit would cause full garbage
-    // collections.
-    private const int KeptBytesMax = (1024 + 256) * 1024;
-
-    private byte[] _buffer = new byte[256];
-    private int _length = HeaderBytes;
+    private CommitBuffer _buffer;
 
     /// <summary>Creates an empty commit.</summary>
-    public Commit() => _buffer[0] = Version;
+    public Commit() => _buffer = new();
 
     /// <summary>Number of operations.</summary>
-    public int OperationCount { get; private set; }
+    public int OperationCount => _buffer.Mark.Operations;
 
     /// <summary>Number of conditions.</summary>
-    public int ConditionCount { get; private set; }
+    public int ConditionCount => _buffer.Mark.Conditions;
 
     /// <summary>Number of puts and deletes.</summary>
-    public int MutationCount { get; private set; }
+    public int MutationCount => _buffer.Mark.Mutations;
 
     /// <summary>
     /// Number of events that the commit creates or accepts from other partitions. These events are
     /// numbered from 0 within the commit.
     /// </summary>
-    public int EventCount { get; private set; }
+    public int EventCount => _buffer.Mark.Events;
 
     /// <summary>
     /// Number of operations that complete, reschedule, dead-letter or send events, or that set a cursor.
     /// </summary>
-    public int CompletionCount { get; private set; }
+    public int CompletionCount => _buffer.Mark.Completions;
 
     /// <summary>Number of conditions and mutations in the system area.</summary>
-    internal int SystemCount { get; private set; }
+    internal int SystemCount => _buffer.Mark.SystemCount;
 
     /// <summary>Whether the commit writes values that expire.</summary>
-    internal bool HasDeadlines { get; private set; }
+    internal bool HasDeadlines => _buffer.Mark.HasDeadlines;
 
     /// <summary>Whether the store must read existing data to apply the commit.</summary>
-    public bool ReadsBeforeWrite { get; private set; }
+    public bool ReadsBeforeWrite => _buffer.Mark.ReadsBeforeWrite;
 
     /// <summary>
     /// Whether the commit comes from host code. Commits from host code are rejected when the backlog
@@ -109,42 +97,41 @@ public sealed partial class Commit
     internal bool MayBlock { get; set; }
 
     /// <summary>Id by which the store detects that a commit is repeated.</summary>
-    public CommandId CommandId { get; private set; }
+    public CommandId CommandId => _buffer.CommandId;
 
     /// <summary>Store time of the commit in Unix milliseconds.</summary>
-    public long StoreTimeMs { get; private set; }
+    public long StoreTimeMs => _buffer.StoreTimeMs;
 
     /// <summary>The encoded commit. Valid until this object is changed.</summary>
-    public ReadOnlySpan<byte> Encoded => _buffer.AsSpan(0, _length);
+    public ReadOnlySpan<byte> Encoded => _buffer.Encoded;
 
     /// <summary>Size of the encoded commit in bytes.</summary>
-    public int EncodedBytes => _length;
+    public int EncodedBytes => _buffer.Mark.Length;
+
+    internal ref CommitBuffer Buffer => ref _buffer;
 
     /// <summary>Returns a reader for the operations.</summary>
-    public CommitReader Read() => new(_buffer.AsSpan(HeaderBytes, _length - HeaderBytes));
+    public CommitReader Read() => new(Encoded[HeaderBytes..]);
+
+    /// <summary>
+    /// Decodes a commit and checks all its operations. Returns false if the bytes are invalid.
+    /// </summary>
+    /// <param name="encoded">Bytes in the format of <see cref="Encoded"/>.</param>
+    /// <param name="commit">The decoded commit.</param>
+    /// <param name="error">Description of the error. Null if the bytes are valid.</param>
+    public static bool TryDecode(ReadOnlySpan<byte> encoded, out Commit commit, out string? error)
+    {
+        commit = new Commit();
+        error = commit._buffer.Load(encoded);
+        return error is null;
+    }
 
     /// <summary>Removes all operations, so that the object and its buffer can be reused.</summary>
     public void Clear()
     {
-        if (_buffer.Length > KeptBytesMax)
-        {
-            _buffer = new byte[256];
-        }
-
-        _buffer.AsSpan(0, HeaderBytes).Clear();
-        _buffer[0] = Version;
-        _length = HeaderBytes;
-        OperationCount = ConditionCount = MutationCount = EventCount = CompletionCount = 0;
-        SystemCount = 0;
-        ReadsBeforeWrite = HasDeadlines = false;
-        CommandId = default;
-        StoreTimeMs = 0;
-        IsRoot = false;
-        Ownership = null;
-        Transaction = null;
-        Early = null;
-        GuestThreads = null;
-        MayBlock = false;
+        _buffer.Clear();
+        (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
+        IsRoot = MayBlock = false;
     }
 
     /// <summary>Sets the command id, store time and catalog version.</summary>
@@ -158,30 +145,9 @@ public sealed partial class Commit
     /// </param>
     public void Stamp(CommandId commandId, long storeTimeMs, ulong catalogVersion)
     {
-        CommandId = commandId;
-        StoreTimeMs = storeTimeMs;
-        var header = _buffer.AsSpan(0, HeaderBytes);
-        BinaryPrimitives.WriteUInt64LittleEndian(header[8..], commandId.Client);
-        BinaryPrimitives.WriteUInt64LittleEndian(header[16..], commandId.Sequence);
-        BinaryPrimitives.WriteInt64LittleEndian(header[24..], storeTimeMs);
-        BinaryPrimitives.WriteUInt64LittleEndian(header[32..], catalogVersion);
-    }
-
-    /// <summary>Sets the id that the store uses to detect duplicates of this commit.</summary>
-    internal void SetCommandId(CommandId commandId)
-    {
-        CommandId = commandId;
-        BinaryPrimitives.WriteUInt64LittleEndian(_buffer.AsSpan(8), commandId.Client);
-        BinaryPrimitives.WriteUInt64LittleEndian(_buffer.AsSpan(16), commandId.Sequence);
-    }
-
-    /// <summary>
-    /// Replaces the store time of a forwarded commit with the store time of the partition's owner.
-    /// </summary>
-    internal void Restamp(long storeTimeMs)
-    {
-        StoreTimeMs = storeTimeMs;
-        BinaryPrimitives.WriteInt64LittleEndian(_buffer.AsSpan(24), storeTimeMs);
+        _buffer.CommandId = commandId;
+        _buffer.StoreTimeMs = storeTimeMs;
+        _buffer.SetCatalogVersion(catalogVersion);
     }
 
     /// <summary>Appends all operations of another commit. The command id does not change.</summary>
@@ -189,52 +155,276 @@ public sealed partial class Commit
     public void Append(Commit other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        var operations = other.Encoded[HeaderBytes..];
-        Reserve(operations.Length);
-        operations.CopyTo(_buffer.AsSpan(_length));
-        _length += operations.Length;
-        OperationCount += other.OperationCount;
-        ConditionCount += other.ConditionCount;
-        MutationCount += other.MutationCount;
-        EventCount += other.EventCount;
-        CompletionCount += other.CompletionCount;
-        SystemCount += other.SystemCount;
-        ReadsBeforeWrite |= other.ReadsBeforeWrite;
-        HasDeadlines |= other.HasDeadlines;
+        _buffer.Append(other._buffer);
         Ownership ??= other.Ownership;
-        WriteCount();
     }
+
+    /// <summary>
+    /// Requires that the key's value was written by the commit with revision
+    /// <paramref name="number"/>.
+    /// </summary>
+    public void RequireRevision(
+        ReadOnlySpan<byte> key,
+        ulong number,
+        KeyArea area = KeyArea.Data
+    ) => _buffer.Begin(CommitTag.RequireRevision, area).Bytes(key).Number(number);
+
+    /// <summary>Requires that the key is absent.</summary>
+    public void RequireAbsent(ReadOnlySpan<byte> key, KeyArea area = KeyArea.Data) =>
+        _buffer.Begin(CommitTag.RequireAbsent, area).Bytes(key);
+
+    /// <summary>Requires that the key is present.</summary>
+    public void RequirePresent(ReadOnlySpan<byte> key, KeyArea area = KeyArea.Data) =>
+        _buffer.Begin(CommitTag.RequirePresent, area).Bytes(key);
+
+    /// <summary>
+    /// Requires that no key in the range [from, to) was changed after revision
+    /// <paramref name="number"/>.
+    /// </summary>
+    public void RequireRangeUnchanged(
+        ReadOnlySpan<byte> from,
+        ReadOnlySpan<byte> to,
+        ulong number
+    ) => _buffer.Begin(CommitTag.RequireRangeUnchanged).Bytes(from).Bytes(to).Number(number);
+
+    /// <summary>
+    /// Requires that the record of an event still exists. If several runs process the same event
+    /// concurrently, only the first commit that completes the event takes effect.
+    /// </summary>
+    /// <param name="function">Name of the function in UTF-8, within the partition's app.</param>
+    /// <param name="state">State of the event's record.</param>
+    /// <param name="position">Position of the event's record.</param>
+    public void RequireEvent(
+        ReadOnlySpan<byte> function,
+        EventState state,
+        EventPosition position
+    ) => _buffer.BeginAt(CommitTag.RequireEvent, function, state, position);
+
+    /// <summary>
+    /// Sets the storage quota of the partition. A commit that adds data beyond the quota is
+    /// rejected with <see cref="CommitRejection.QuotaExceeded"/>. The quota does not count as a
+    /// condition.
+    /// </summary>
+    /// <param name="bytes">Maximum total size of keys, values and blobs in bytes.</param>
+    /// <param name="keys">Maximum number of keys.</param>
+    public void Quota(ulong bytes, ulong keys) =>
+        _buffer.Begin(CommitTag.Quota).Number(bytes).Number(keys);
+
+    /// <summary>
+    /// Writes a value. If the commit changes a key several times, the last change takes effect.
+    /// </summary>
+    public void Put(
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> value,
+        KeyArea area = KeyArea.Data
+    ) => _buffer.Begin(CommitTag.Put, area).Bytes(key).Bytes(value);
+
+    /// <summary>
+    /// Writes a value that expires at the given store time. If the commit changes a key several
+    /// times, the last change takes effect.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value. Can be empty.</param>
+    /// <param name="deadlineMs">Expiry time in Unix milliseconds, at least 1.</param>
+    /// <param name="area">Area that contains the key.</param>
+    public void PutUntil(
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> value,
+        long deadlineMs,
+        KeyArea area = KeyArea.Data
+    ) => PutExpiring(CommitTag.PutUntil, key, value, deadlineMs, area);
+
+    /// <summary>
+    /// Writes a value that expires after a time span. The span starts at the store time of this
+    /// commit. If the commit changes a key several times, the last change takes effect.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value. Can be empty.</param>
+    /// <param name="lifetimeMs">Time span in milliseconds, at least 1.</param>
+    /// <param name="area">Area that contains the key.</param>
+    public void PutFor(
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> value,
+        long lifetimeMs,
+        KeyArea area = KeyArea.Data
+    ) => PutExpiring(CommitTag.PutFor, key, value, lifetimeMs, area);
+
+    /// <summary>Deletes a key. Has no effect if the key is absent.</summary>
+    public void Delete(ReadOnlySpan<byte> key, KeyArea area = KeyArea.Data) =>
+        _buffer.Begin(CommitTag.Delete, area).Bytes(key);
+
+    /// <summary>
+    /// Deletes a key only if its value was written by the commit with revision
+    /// <paramref name="number"/>.
+    /// </summary>
+    public void DeleteIfRevision(
+        ReadOnlySpan<byte> key,
+        ulong number,
+        KeyArea area = KeyArea.Data
+    ) => _buffer.Begin(CommitTag.DeleteIfRevision, area).Bytes(key).Number(number);
+
+    /// <summary>
+    /// Permanently deletes an expired key. Has no effect if the key was written again.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="number">Revision number of the expired value.</param>
+    /// <param name="deadlineMs">
+    /// Expiry time of the value, as stored in the list of expiring keys.
+    /// </param>
+    /// <param name="area">Area that contains the key.</param>
+    public void Expire(ReadOnlySpan<byte> key, ulong number, long deadlineMs, KeyArea area) =>
+        _buffer.Begin(CommitTag.Expire, area).Bytes(key).Number(number).Number((ulong)deadlineMs);
+
+    /// <summary>
+    /// Stores an event for a function. If the function runs in another partition, the event is sent
+    /// there through the outbox.
+    /// </summary>
+    /// <param name="when">Condition under which the event is stored.</param>
+    /// <param name="conditionKey">
+    /// Key that the condition refers to. Empty for <see cref="EventCondition.Always"/>.
+    /// </param>
+    /// <param name="target">Partition in which the function runs. Null for this partition.</param>
+    /// <param name="function">
+    /// Name of the function in UTF-8, within the target partition's app.
+    /// </param>
+    /// <param name="state">State of the event: ready, delayed or dead.</param>
+    /// <param name="dueMs">Due time in Unix milliseconds. 0 unless the event is delayed.</param>
+    /// <param name="priority">Priority of the event. Events with priority 0 run first.</param>
+    /// <param name="record">Content of the event.</param>
+    /// <param name="conditionNumber">
+    /// Revision number for <see cref="EventCondition.KeyHadRevision"/> and
+    /// <see cref="EventCondition.KeyExpired"/>.
+    /// </param>
+    public void AddEvent(
+        EventCondition when,
+        ReadOnlySpan<byte> conditionKey,
+        PartitionId? target,
+        ReadOnlySpan<byte> function,
+        EventState state,
+        long dueMs,
+        byte priority,
+        EventRecord record,
+        ulong conditionNumber = 0
+    )
+    {
+        _buffer.BeginEvent(CommitTag.Event, when, state, priority, dueMs, target);
+        _buffer.Bytes(function).Bytes(conditionKey);
+        if (when is EventCondition.KeyHadRevision or EventCondition.KeyExpired)
+        {
+            _buffer.Number(conditionNumber);
+        }
+
+        _buffer.Record(record);
+    }
+
+    /// <summary>
+    /// Stores an event for a function unless its idempotency record already exists. The idempotency
+    /// record is stored in the partition in which the function runs. If that is another partition,
+    /// the event is sent there through the outbox.
+    /// </summary>
+    /// <param name="once">The idempotency record.</param>
+    /// <param name="target">Partition in which the function runs. Null for this partition.</param>
+    /// <param name="function">
+    /// Name of the function in UTF-8, within the target partition's app.
+    /// </param>
+    /// <param name="state">State of the event: ready, delayed or dead.</param>
+    /// <param name="dueMs">Due time in Unix milliseconds. 0 unless the event is delayed.</param>
+    /// <param name="priority">Priority of the event. Events with priority 0 run first.</param>
+    /// <param name="record">Content of the event.</param>
+    public void AddEventOnce(
+        in EventOnce once,
+        PartitionId? target,
+        ReadOnlySpan<byte> function,
+        EventState state,
+        long dueMs,
+        byte priority,
+        EventRecord record
+    )
+    {
+        const EventCondition When = EventCondition.RecordWasAbsent;
+        _buffer.BeginEvent(CommitTag.Event, When, state, priority, dueMs, target);
+        _buffer.Bytes(function).Once(once).Record(record);
+    }
+
+    /// <summary>
+    /// Accepts an event from another partition's outbox. Accepting the same event again has no
+    /// effect. To detect duplicates, the store tracks at least the last 1,024 events that it accepted
+    /// from each source partition. Events older than the tracked ones are treated as duplicates.
+    /// </summary>
+    public void Accept(
+        PartitionId source,
+        ulong sourceRevision,
+        int sourceOrdinal,
+        ReadOnlySpan<byte> function,
+        EventState state,
+        long dueMs,
+        byte priority,
+        EventRecord record,
+        EventOnce? once = null
+    )
+    {
+        var when = once is null ? EventCondition.Always : EventCondition.RecordWasAbsent;
+        _buffer.BeginEvent(CommitTag.Accept, when, state, priority, dueMs, source);
+        _buffer.Number(sourceRevision).Number((ulong)sourceOrdinal).Bytes(function);
+        if (once is { } present)
+        {
+            _buffer.Once(present);
+        }
+
+        _buffer.Record(record);
+    }
+
+    /// <summary>Completes an event and deletes its record.</summary>
+    public void Complete(ReadOnlySpan<byte> function, EventState state, EventPosition position) =>
+        _buffer.BeginAt(CommitTag.Complete, function, state, position);
+
+    /// <summary>Replaces an event's record and delays the event until a new due time.</summary>
+    public void Reschedule(
+        ReadOnlySpan<byte> function,
+        EventState state,
+        EventPosition position,
+        long newDueMs,
+        EventRecord record
+    ) =>
+        _buffer
+            .BeginAt(CommitTag.Reschedule, function, state, position)
+            .Number((ulong)newDueMs)
+            .Record(record);
+
+    /// <summary>Moves an event to the dead letters and replaces its record.</summary>
+    public void Bury(
+        ReadOnlySpan<byte> function,
+        EventState state,
+        EventPosition position,
+        EventRecord record
+    ) => _buffer.BeginAt(CommitTag.Bury, function, state, position).Record(record);
+
+    /// <summary>Removes an event from the outbox after its target accepted it.</summary>
+    public void Sent(EventPosition position) =>
+        _buffer.BeginAt(CommitTag.Sent, default, EventState.Outbox, position);
+
+    /// <summary>Records that a function has no ready events below a position.</summary>
+    public void Cursor(ReadOnlySpan<byte> function, EventPosition position) =>
+        _buffer.BeginAt(CommitTag.Cursor, function, EventState.Ready, position);
 
     /// <summary>
     /// Returns the current position in the commit. <see cref="ResetTo"/> removes all operations
     /// that are added after it.
     /// </summary>
-    internal CommitMark Mark() =>
-        new()
-        {
-            Length = _length,
-            Operations = OperationCount,
-            Conditions = ConditionCount,
-            Mutations = MutationCount,
-            Events = EventCount,
-            Completions = CompletionCount,
-            SystemCount = SystemCount,
-            ReadsBeforeWrite = ReadsBeforeWrite,
-            HasDeadlines = HasDeadlines,
-        };
+    internal CommitMark Mark() => _buffer.Mark;
 
     /// <summary>Removes all operations that were added after the mark.</summary>
-    internal void ResetTo(CommitMark mark)
+    internal void ResetTo(CommitMark mark) => _buffer.ResetTo(mark);
+
+    private void PutExpiring(
+        CommitTag tag,
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> value,
+        long ms,
+        KeyArea area
+    )
     {
-        _length = mark.Length;
-        OperationCount = mark.Operations;
-        ConditionCount = mark.Conditions;
-        MutationCount = mark.Mutations;
-        EventCount = mark.Events;
-        CompletionCount = mark.Completions;
-        SystemCount = mark.SystemCount;
-        ReadsBeforeWrite = mark.ReadsBeforeWrite;
-        HasDeadlines = mark.HasDeadlines;
-        WriteCount();
+        ArgumentOutOfRangeException.ThrowIfLessThan(ms, 1);
+        _buffer.Begin(tag, area).Bytes(key).Bytes(value).Number((ulong)ms);
     }
 }

@@ -10,7 +10,7 @@ namespace Waverless.Kv;
 internal readonly record struct CommitWriter(HistoryId Invocation, FunctionAddress Function)
 {
     /// <summary>
-    /// Decodes the bytes that <see cref="Commit.SetWriter"/> wrote. Returns null if they are
+    /// Decodes the bytes that <see cref="PlatformOperations.SetWriter"/> wrote. Returns null if they are
     /// invalid.
     /// </summary>
     public static CommitWriter? Decode(ReadOnlySpan<byte> encoded) =>

@@ -55,10 +55,10 @@ internal static class KvRejection
             $"Partition {partition} has reached its limit of {max} delayed messages. Try again later."
         );
 
-    public static CommitResult Timers(int count) =>
+    public static CommitResult Timers(int count, int max) =>
         CommitResult.Rejected(
             CommitRejection.TooLarge,
-            $"The batch has {count} timers; expected at most {TimerLimits.TimersPerBatchMax}."
+            $"The batch has {count} timers; expected at most {max}."
         );
 
     public static CommitResult Messages(int count) =>

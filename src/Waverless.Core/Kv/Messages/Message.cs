@@ -136,4 +136,19 @@ internal sealed record Message(
             );
         }
     }
+
+    /// <summary>Returns the partition in which the target function of a message runs.</summary>
+    public PartitionId PartitionIn(CatalogSnapshot catalog, string app)
+    {
+        if (Home is { } known)
+        {
+            return known;
+        }
+
+        var target = Resolve(app);
+        var value = Options.PartitionKey ?? Options.OrderingKey;
+        return value is not null && catalog.Apps.TryGetValue(target.App, out var deployed)
+            ? new PartitionId(target.App, deployed.Partitions.PartitionOfValue(value))
+            : new PartitionId(target.App, 0);
+    }
 }

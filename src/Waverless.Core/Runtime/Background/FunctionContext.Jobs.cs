@@ -29,7 +29,7 @@ public sealed partial class FunctionContext
 
     /// <summary>Returns the id for a new job.</summary>
     internal JobId NewJobId(string function, JobOptions options) =>
-        _host is IJobHost host
+        _host is INodeHost host
             ? host.NewJobId(function, options)
             : throw new NotSupportedException("This host does not support jobs.");
 }

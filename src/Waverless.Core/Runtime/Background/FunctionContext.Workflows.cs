@@ -28,7 +28,7 @@ public sealed partial class FunctionContext
     /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>
     internal AsyncServiceScope CreateScope()
     {
-        (_host as InvocationHost)?.ExpectLogs();
+        (_host as INodeHost)?.ExpectLogs();
         return _environment.Scopes.CreateAsyncScope();
     }
 

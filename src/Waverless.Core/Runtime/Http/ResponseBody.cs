@@ -135,7 +135,7 @@ internal sealed class ResponseBody(FunctionContext context, string? contentType)
         var bytes = 2L * (_collected.WrittenCount + part.Length);
         if (bytes > UncountedBytesMax)
         {
-            _lease ??= (context.Host as InvocationHost)?.Runner.Invoker.Budget.Open();
+            _lease ??= (context.Host as INodeHost)?.Budget.Open();
             if (_lease?.Grow(bytes) is { } refusal)
             {
                 var isBusy = refusal.Status == InvocationStatus.Overloaded;

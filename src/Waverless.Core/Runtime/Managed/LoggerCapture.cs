@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Diagnostics;
+using Waverless.History;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -15,12 +16,12 @@ internal sealed class LoggerCapture
     private readonly Lock _lock = new();
 
     // Null after the invocation, because a timer that the function has started keeps this object alive.
-    private volatile InvocationHost? _host;
+    private volatile InvocationLog? _log;
 
-    private LoggerCapture(InvocationHost host) => _host = host;
+    private LoggerCapture(InvocationLog log) => _log = log;
 
     /// <summary>Whether the calling code belongs to an invocation whose lines are collected.</summary>
-    public static bool IsActive => Running.Value?._host is not null;
+    public static bool IsActive => Running.Value?._log is not null;
 
     /// <summary>
     /// Assigns the lines of the calling asynchronous method, and of the code that it calls, to an
@@ -29,7 +30,7 @@ internal sealed class LoggerCapture
     public static void Begin(IInvocationHost host)
     {
         var capture =
-            host is InvocationHost own && own.ShouldObserveLogs() ? new LoggerCapture(own) : null;
+            host is INodeHost own && own.ShouldObserveLogs() ? new LoggerCapture(own.Logs) : null;
 
         // Also replaces the capture of a calling function, which would not mask this function's secrets.
         if (capture is not null || Running.Value is not null)
@@ -47,7 +48,7 @@ internal sealed class LoggerCapture
         Func<TState, Exception?, string> formatter
     )
     {
-        if (Running.Value is not { _host.HasRoomForLine: true } capture)
+        if (Running.Value is not { _log.HasRoomForLine: true } capture)
         {
             return;
         }
@@ -66,7 +67,7 @@ internal sealed class LoggerCapture
         text = exception is null ? text : $"{text}\n{StackTraces.Of(exception)}";
         lock (capture._lock)
         {
-            capture._host?.AddLoggerLine(category, level, text);
+            capture._log?.AddLoggerLine(category, level, text);
         }
     }
 
@@ -77,7 +78,7 @@ internal sealed class LoggerCapture
         {
             lock (capture._lock)
             {
-                capture._host = null;
+                capture._log = null;
             }
         }
     }

@@ -71,7 +71,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         try
         {
             host.InstanceReady();
-            if (environment.HasTransactions && host is ITransactionHost { UsesTransaction: true })
+            if (environment.HasTransactions && host is INodeHost { UsesTransaction: true })
             {
                 await context.ConnectAsync();
             }
@@ -104,7 +104,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             _ = AbandonAsync(leftBehind, context, result.Status);
         }
-        else if (context.Transaction is { } transaction && host is ITransactionHost committing)
+        else if (context.Transaction is { } transaction && host is INodeHost committing)
         {
             committing.Join(transaction, () => EndAsync(context));
         }

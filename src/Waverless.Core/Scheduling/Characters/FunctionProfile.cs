@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Apps;
 
 namespace Waverless.Scheduling.Characters;
 
@@ -103,5 +104,27 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
         }
 
         return series;
+    }
+}
+
+internal static class FunctionProfileAttachment
+{
+    private static readonly Attachment<FunctionProfile> Slot = new();
+
+    extension(DeployedFunction function)
+    {
+        /// <summary>Recorded run times and data sizes. Null if nothing was recorded yet.</summary>
+        public FunctionProfile? Profile
+        {
+            get => Slot.Find(ref function.Attachments);
+            set => Slot.Set(ref function.Attachments, value);
+        }
+
+        /// <summary>Properties of the function that schedulers use to select a node.</summary>
+        public FunctionCharacter Character =>
+            (function.Profile?.Current.Means ?? default) with
+            {
+                IsStateless = function.IsStateless,
+            };
     }
 }

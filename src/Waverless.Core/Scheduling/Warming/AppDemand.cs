@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Scheduling.Characters;
 
 namespace Waverless.Scheduling.Warming;
 

@@ -1,3 +1,5 @@
+using Waverless.Apps;
+
 namespace Waverless.Scheduling.Warming;
 
 /// <summary>
@@ -78,5 +80,17 @@ internal sealed class AppWarmth
         var before = Volatile.Read(ref _prewarmedAt);
         return (before == 0 || now - before >= ticks)
             && Interlocked.CompareExchange(ref _prewarmedAt, Math.Max(now, 1), before) == before;
+    }
+}
+
+internal static class AppWarmthAttachment
+{
+    private static readonly Attachment<AppWarmth> Slot = new();
+
+    extension(DeployedApp app)
+    {
+        /// <summary>Tracks the app's warm instances on this node.</summary>
+        public AppWarmth Warmth =>
+            Slot.Find(ref app.Attachments) ?? Slot.Add(ref app.Attachments, new());
     }
 }

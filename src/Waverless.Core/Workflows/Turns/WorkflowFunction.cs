@@ -182,7 +182,7 @@ internal static class WorkflowFunction
 
         // Write the workflow's status to the current partition as part of this commit, so that the
         // caller can find the workflow immediately.
-        var host = (IWorkflowHost)context.Host;
+        var host = ((INodeHost)context.Host).Workflows;
         var id = NewIdIn(context.Call.Home, host);
         var message = WorkflowMessage.Start(
             context.Address.ToString(),

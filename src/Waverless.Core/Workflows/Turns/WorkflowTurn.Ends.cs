@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Diagnostics;
+using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
 

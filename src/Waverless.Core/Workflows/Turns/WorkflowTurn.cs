@@ -30,7 +30,7 @@ internal sealed partial class WorkflowTurn(
     private const int ClockSkewMsMax = 1_000;
 
     private readonly IWorkflowHost _host =
-        context.Host as IWorkflowHost
+        (context.Host as INodeHost)?.Workflows
         ?? throw new NotSupportedException("This host does not support workflows.");
     private readonly Invocation _call = context.Call;
     private readonly string _id = Encoding.UTF8.GetString(context.Call.Event!.OrderingKey.Span);

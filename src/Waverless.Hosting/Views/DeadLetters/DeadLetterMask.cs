@@ -18,7 +18,7 @@ internal static class DeadLetterMask
         }
 
         // The headers, the user and the query string of a stored request are omitted.
-        var payload = fields.Apply(new(RequestInput.PayloadOf(record)), null, [], int.MaxValue);
+        var payload = fields.Apply(new(record.Body), null, [], int.MaxValue);
         return letter with { Record = record with { Payload = payload.Shown } };
     }
 }

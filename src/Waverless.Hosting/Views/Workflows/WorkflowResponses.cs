@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.History;
 using Waverless.Nodes;
 using Waverless.Views;

@@ -136,9 +136,9 @@ public sealed class RunStatisticsTests
         var result = hasFailed
             ? InvocationResult.Fail(InvocationStatus.Failed, "it did")
             : InvocationResult.Completed();
-        var outcome = new FunctionOutcome(result, CompletionCommitted: false);
-        var end = new InvocationEnd(in outcome)
+        var end = new InvocationEnd
         {
+            Result = result,
             Function = function,
             Call = null!,
             At = _time.GetTimestamp(),

@@ -171,5 +171,5 @@ internal static class PayloadJson
     }
 
     private static bool MayHaveNoBody(FunctionContext context) =>
-        context.Call.Request?.HttpMethod is not { } method || WebPayload.HasNoBody(method);
+        context.Call.Request?.HttpMethod is not { } method || HttpHead.HasNoBody(method);
 }

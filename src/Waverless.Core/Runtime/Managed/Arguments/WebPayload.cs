@@ -198,17 +198,8 @@ internal static class WebPayload
         context.Query is null
         && (
             Has(context, EventFlags.Query)
-            || context.Payload.ContentType is null && HasNoBody(context.Call.Request)
+            || context.Payload.ContentType is null && HttpHead.HasNoBody(context.Call.Request)
         );
-
-    /// <summary>Returns whether a request uses a method without a body, such as GET.</summary>
-    public static bool HasNoBody(InvocationRequest? request) =>
-        request?.HttpMethod is { } method && HasNoBody(method);
-
-    /// <summary>Returns whether the HTTP method is GET or HEAD, whose requests have no body.</summary>
-    public static bool HasNoBody(string method) =>
-        method.Equals("GET", StringComparison.OrdinalIgnoreCase)
-        || method.Equals("HEAD", StringComparison.OrdinalIgnoreCase);
 
     private static bool Has(FunctionContext context, EventFlags flag) =>
         context.Call.Event is { } cause && (cause.Flags & flag) != 0;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Security.Claims;
+using Waverless.Apps;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;

@@ -1,0 +1,101 @@
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Runtime;
+
+/// <summary>An event that started an invocation, alone or in a batch with others.</summary>
+public sealed class FunctionEvent
+{
+    private readonly EventRecord _record;
+    private readonly EventWindow? _window;
+
+    internal FunctionEvent(
+        EventRecord record,
+        EventId id,
+        EventWindow? window = null,
+        int index = 0
+    )
+    {
+        _record = record;
+        _window = window;
+        Index = index;
+        Id = id;
+    }
+
+    /// <summary>Id of the event. All attempts have the same id.</summary>
+    public EventId Id { get; }
+
+    /// <summary>Kind of the event.</summary>
+    public EventKind Kind => _record.Kind;
+
+    /// <summary>
+    /// Number of the current attempt, starting at 1. Increases with each failed attempt.
+    /// </summary>
+    public int Attempt => _record.Attempt + 1;
+
+    /// <summary>
+    /// Key that was written or deleted, or that expired. Null if this is not a key event.
+    /// </summary>
+    public KvKey? Key => Kind.IsKeyChange() ? new KvKey(_record.Key) : default(KvKey?);
+
+    /// <summary>
+    /// Revision number of the commit that changed the key. 0 if this is not a key event.
+    /// </summary>
+    public ulong Revision =>
+        !Kind.IsKeyChange() ? 0
+        : _record.KeyRevision != 0 ? _record.KeyRevision
+        : Id.Revision;
+
+    /// <summary>
+    /// Value of the key at the time of the event. For a deleted or expired key, the property
+    /// returns the removed value.
+    /// </summary>
+    /// <remarks>
+    /// The value is available only if the function declares <c>value: at_event</c> and the value is
+    /// at most 16 KiB long. Otherwise the property is null, and the function must read the key.
+    /// </remarks>
+    public ReadOnlyMemory<byte>? Value =>
+        (_record.Flags & EventFlags.HasValue) != 0
+            ? _record.Payload
+            : default(ReadOnlyMemory<byte>?);
+
+    /// <summary>Payload of a message or timer. Empty for key events.</summary>
+    public ReadOnlyMemory<byte> Payload => Kind.IsKeyChange() ? default : _record.Body;
+
+    /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
+    public string? Failure => _window?.FailureOf(this);
+
+    /// <summary>Marks this event as failed. The function must declare <c>batch</c>.</summary>
+    /// <remarks>
+    /// The event's writes are discarded, and the event is retried according to the function's retry
+    /// settings. Later events in the batch with the same key are retried after it. Other events are
+    /// not affected.
+    /// </remarks>
+    /// <param name="reason">What failed and what was expected.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The function does not declare <c>batch</c>, or a later event has already started and may
+    /// have read this event's writes. A function without <c>batch</c> reports a failure by throwing
+    /// an exception.
+    /// </exception>
+    public void Fail(string reason)
+    {
+        ArgumentNullException.ThrowIfNull(reason);
+        if (_window is null)
+        {
+            throw new InvalidOperationException(
+                "The function does not use 'batch'. Throw an exception to report that the event "
+                    + "has failed."
+            );
+        }
+
+        _window.Fail(this, InvocationResult.Fail(InvocationStatus.Failed, reason));
+    }
+
+    internal EventRecord Record => _record;
+
+    internal EventWindow? Window => _window;
+
+    /// <summary>Index of the event in its batch.</summary>
+    internal int Index { get; }
+}

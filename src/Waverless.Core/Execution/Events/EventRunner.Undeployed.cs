@@ -1,0 +1,122 @@
+using Waverless.Invocations;
+
+namespace Waverless.Events;
+
+/// <content>Handles events whose function this node does not have.</content>
+internal sealed partial class EventRunner
+{
+    /// <summary>
+    /// Runs an event on another node that has its function. If there is none, the event waits for a
+    /// limited time and then becomes a dead letter.
+    /// </summary>
+    /// <remarks>
+    /// If the node is stopping, the event stays in the store instead. If the node may still receive
+    /// the app from its cluster, the event is postponed.
+    /// </remarks>
+    private ValueTask HandleUndeployedAsync(FunctionLane lane, PendingEvent pending)
+    {
+        if (IsStopped(lane))
+        {
+            return default;
+        }
+
+        if (mayArrive(lane.Inbox.Id.App))
+        {
+            settlement.PostponeOverloaded(lane, pending);
+            return default;
+        }
+
+        if (parts.Remote is { } remote)
+        {
+            if (remote.Exists(lane.Address))
+            {
+                parts.Awaited.End(lane.Address);
+                return RunElsewhereAsync(remote, lane, pending);
+            }
+
+            if (parts.Awaited.TryWait(lane.Address))
+            {
+                settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
+                return default;
+            }
+        }
+
+        return settlement.DeadLetterAsync(
+            lane,
+            pending,
+            ErrorClass.FunctionGone,
+            $"FunctionGone: '{lane.Address}' is not deployed."
+        );
+    }
+
+    private async ValueTask RunElsewhereAsync(
+        IRemoteFunctions remote,
+        FunctionLane lane,
+        PendingEvent pending
+    )
+    {
+        RemoteRun? run;
+        try
+        {
+            run = await RequestAsync(remote, lane, pending);
+        }
+        catch (OperationCanceledException) when (IsStopped(lane))
+        {
+            return;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Log.RunFailed(parts.Logger, failure, lane.Address, pending.Id);
+            run = null;
+        }
+        finally
+        {
+            if (pending is { Job: { } job, Run: { } attempt })
+            {
+                functions.Jobs.End(lane, job, attempt);
+            }
+        }
+
+        if (run is not { Result.Status: not InvocationStatus.Unavailable } ended)
+        {
+            if (!IsStopped(lane))
+            {
+                settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
+            }
+
+            return;
+        }
+
+        var outcome = new FunctionOutcome(
+            ended.Result,
+            ended.CompletionCommitted,
+            ended.IsConflict
+        );
+        await settlement.SettleAsync(lane, pending, ended.Function, outcome);
+
+        // This node cannot know whether the function is a workflow. An unneeded signal has no effect.
+        NotifyWaiters(lane, pending, isWorkflow: true);
+    }
+
+    private async ValueTask<RemoteRun?> RequestAsync(
+        IRemoteFunctions remote,
+        FunctionLane lane,
+        PendingEvent pending
+    )
+    {
+        await WaitDurableAsync(lane, pending, window: null);
+        if (pending.Job is { } job && !await BeginJobAsync(lane, pending, job))
+        {
+            var target = new EventTarget(lane.Address, Apps.FunctionRetry.Default, default);
+            return new RemoteRun(
+                CancelledJob(lane.Address).Result,
+                CompletionCommitted: false,
+                IsConflict: false,
+                target
+            );
+        }
+
+        var ends = pending.Run?.Token ?? lane.Inbox.Ownership.Token;
+        return await remote.RunAsync(lane.Address, pending, lane.Inbox.Id, ends);
+    }
+}

@@ -1,0 +1,421 @@
+using Waverless.Apps;
+using Waverless.Diagnostics;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Events;
+
+/// <summary>
+/// Handles the outcome of an event that has run. The event completes, runs again later, becomes a dead
+/// letter, or is parked (held until a user replays or drops it).
+/// </summary>
+internal sealed partial class EventSettlement(
+    EventParts parts,
+    DeadLetterKeeper keeper,
+    RetryPolicy retries,
+    JobRecords jobs
+)
+{
+    private static readonly TimeSpan CommitRetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Processes the outcome of an event. If the outcome is null, the event runs again later.
+    /// </summary>
+    public ValueTask SettleAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        in FunctionOutcome? outcome
+    )
+    {
+        Failpoints.Hit(Failpoint.EventRan);
+        var result = outcome?.Result;
+        if (HasMoved(lane, outcome))
+        {
+            return default;
+        }
+
+        if (
+            pending.Job is { } job
+            && outcome is { CompletionCommitted: false, IsConflict: false } ended
+            && (ended.Result.IsCompleted || pending.Run is { IsCancelled: true })
+        )
+        {
+            return SettleJobAsync(lane, pending, function, job, ended.Result);
+        }
+
+        switch (result?.Status)
+        {
+            case InvocationStatus.Completed:
+                OnCompleted(lane, pending, outcome!.Value.CompletionCommitted);
+                lane.Release(pending);
+                return default;
+            case null:
+            case InvocationStatus.Conflict when outcome!.Value.IsConflict:
+            case InvocationStatus.Overloaded
+            or InvocationStatus.QueueFull
+            or InvocationStatus.Unavailable
+            or InvocationStatus.StorageFull
+            or InvocationStatus.StorageFailed:
+                PostponeOverloaded(lane, pending);
+                return default;
+            case InvocationStatus.Cancelled when parts.Tasks.IsStopping:
+                return default;
+            default:
+                return OnFailedAsync(lane, pending, function, result.Value);
+        }
+    }
+
+    /// <summary>
+    /// Processes the outcome of a batch of events. If the invocation completed, each event has its own
+    /// outcome. If the invocation failed, each event runs again alone, and the failure does not count
+    /// as an attempt.
+    /// </summary>
+    public async ValueTask SettleWindowAsync(
+        FunctionLane lane,
+        EventWindow window,
+        EventTarget function,
+        FunctionOutcome? outcome
+    )
+    {
+        var events = window.Pending;
+        var isCompleted = outcome?.Result.IsCompleted == true;
+        if (events.Count == 1 && (!isCompleted || window.Succeeded(0)))
+        {
+            await SettleAsync(lane, events[0], function, outcome);
+            return;
+        }
+
+        var isStopped =
+            outcome?.Result.Status == InvocationStatus.Cancelled && parts.Tasks.IsStopping;
+        if (isStopped || HasMoved(lane, outcome))
+        {
+            return;
+        }
+
+        if (isCompleted && !window.HasFailed)
+        {
+            OnCompleted(lane, events, outcome!.Value.CompletionCommitted);
+            lane.Release(events);
+            return;
+        }
+
+        var runsAgainSoon =
+            outcome is { IsConflict: false } known && !IsOverload(known.Result.Status);
+        if (!isCompleted && runsAgainSoon)
+        {
+            var result = outcome!.Value.Result;
+            Log.WindowFailed(
+                parts.Logger,
+                function.Address,
+                events.Count,
+                result.Status,
+                result.Error
+            );
+        }
+
+        foreach (var group in WindowGroups.Of(events))
+        {
+            if (isCompleted)
+            {
+                await SettleGroupAsync(lane, window, group, function, outcome!.Value);
+            }
+            else
+            {
+                ReturnGroup(lane, [.. group.Select(index => events[index])], runsAgainSoon);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Runs the events of a batch again, one at a time. The batch run does not count as an attempt.
+    /// </summary>
+    public static void RunSingly(FunctionLane lane, List<PendingEvent> events)
+    {
+        foreach (var group in WindowGroups.Of(events))
+        {
+            ReturnSingly(lane, [.. group.Select(index => events[index])]);
+        }
+    }
+
+    public async ValueTask DeadLetterAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        ErrorClass error,
+        string text,
+        string? stackTrace = null
+    )
+    {
+        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        var record = WithFailure(pending.Record, error, text, stackTrace);
+        commit.Bury(lane.Utf8Function, pending.State, pending.Position, record);
+        var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
+        var letter = new DeadLetter(id, record, IsParked: false);
+        if (pending.Job is { } job)
+        {
+            jobs.Failed(commit, lane, pending, record, job, letter);
+        }
+
+        FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
+        if (!await CommitAsync(lane, pending, commit))
+        {
+            return;
+        }
+
+        Failpoints.Hit(Failpoint.Buried);
+        Log.Buried(parts.Logger, lane.Address, pending.Id, text);
+        keeper.Add(lane, id, record);
+        lane.Inbox.Failed(lane, pending);
+        lane.Release(pending);
+    }
+
+    /// <summary>
+    /// Returns whether this node has lost the partition and the invocation did not commit the
+    /// completion of its events. If so, the outcome must be ignored, because the new owner runs the
+    /// events again.
+    /// </summary>
+    private static bool HasMoved(FunctionLane lane, in FunctionOutcome? outcome) =>
+        lane.Inbox.Ownership.HasEnded && outcome is not { CompletionCommitted: true };
+
+    private async ValueTask SettleGroupAsync(
+        FunctionLane lane,
+        EventWindow window,
+        List<int> group,
+        EventTarget function,
+        FunctionOutcome outcome
+    )
+    {
+        var events = window.Pending;
+        foreach (var (place, index) in group.Index())
+        {
+            var pending = events[index];
+            if (window.Succeeded(index))
+            {
+                OnCompleted(lane, pending, outcome.CompletionCommitted);
+                continue;
+            }
+
+            // This event has failed, and the later events with the same ordering key must wait for
+            // it. Requeue them before handling the failure, because that step can release the key.
+            lane.Return(null, [.. group.Skip(place + 1).Select(later => events[later])]);
+            var failure =
+                window.FailureAt(index)
+                ?? InvocationResult.Fail(
+                    InvocationStatus.Failed,
+                    "An earlier event with the same key failed."
+                );
+            await OnFailedAsync(lane, pending, function, failure.WithFunction(function.Address));
+            return;
+        }
+
+        lane.Release(events[group[^1]]);
+    }
+
+    private void ReturnGroup(FunctionLane lane, PendingEvent[] group, bool runsAgainSoon)
+    {
+        if (!runsAgainSoon)
+        {
+            lane.Return(null, group.AsSpan(1));
+            PostponeOverloaded(lane, group[0]);
+            return;
+        }
+
+        ReturnSingly(lane, group);
+    }
+
+    private static void ReturnSingly(FunctionLane lane, PendingEvent[] group)
+    {
+        foreach (var pending in group)
+        {
+            pending.RunsAlone = true;
+        }
+
+        lane.Return(group[0], group.AsSpan(1));
+    }
+
+    private static bool IsOverload(InvocationStatus status) =>
+        status
+            is InvocationStatus.Overloaded
+                or InvocationStatus.QueueFull
+                or InvocationStatus.Unavailable
+                or InvocationStatus.StorageFull
+                or InvocationStatus.StorageFailed;
+
+    private static void OnCompleted(FunctionLane lane, PendingEvent pending, bool isCommitted)
+    {
+        if (isCommitted)
+        {
+            lane.Inbox.Ended(lane, [pending]);
+        }
+        else
+        {
+            lane.Inbox.Completions.Add(lane, pending);
+        }
+    }
+
+    private static void OnCompleted(
+        FunctionLane lane,
+        IReadOnlyList<PendingEvent> events,
+        bool isCommitted
+    )
+    {
+        if (isCommitted)
+        {
+            lane.Inbox.Ended(lane, events);
+        }
+        else
+        {
+            lane.Inbox.Completions.Add(lane, events);
+        }
+    }
+
+    private ValueTask OnFailedAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        InvocationResult result
+    )
+    {
+        var attempts = pending.Record.Attempt + 1;
+        Log.EventFailed(
+            parts.Logger,
+            function.Address,
+            pending.Id,
+            attempts,
+            result.Status,
+            result.Error
+        );
+        var error = ErrorClasses.Of(result.Status);
+        var text = $"{result.Status}: {result.Error}";
+        parts.Metrics.Failed(lane.Address, error);
+        if (retries.GetDelay(attempts, function.Retry, error) is { } wait)
+        {
+            var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
+
+            // Only a job shows its error between attempts. Other events stay small while they wait.
+            var trace = pending.Job is null ? null : result.StackTrace;
+            return RescheduleAsync(
+                lane,
+                pending,
+                dueMs,
+                WithFailure(pending.Record, error, text, trace)
+            );
+        }
+
+        return
+            function.OnPoison == PoisonPolicy.Park
+            && pending.IsOrdered
+            && parts.Parked.HasRoom(lane)
+            ? ParkAsync(lane, pending, error, text, result.StackTrace)
+            : DeadLetterAsync(lane, pending, error, text, result.StackTrace);
+    }
+
+    private ValueTask ParkAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        ErrorClass error,
+        string text,
+        string? stackTrace
+    )
+    {
+        Log.Parked(parts.Logger, lane.Address, pending.Id, text);
+        var failed = WithFailure(pending.Record, error, text, stackTrace);
+        var record = failed with { Flags = failed.Flags | EventFlags.Parked };
+        return RescheduleAsync(lane, pending, ParkedEvents.DueMs, record);
+    }
+
+    private async ValueTask RescheduleAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        long dueMs,
+        EventRecord record
+    )
+    {
+        var commit = new Commit { Ownership = lane.Inbox.Ownership };
+        Failpoints.Hit(Failpoint.RetryDecided);
+        commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
+        if (pending.Job is { } job)
+        {
+            jobs.Retrying(commit, lane, record, job, dueMs);
+        }
+
+        if ((record.Flags & EventFlags.Parked) != 0)
+        {
+            var id = DeadLetterId.Of(lane.Inbox.Id, lane.Function, pending.Position);
+            var letter = new DeadLetter(id, record, IsParked: true);
+            FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
+        }
+
+        if (!await CommitAsync(lane, pending, commit))
+        {
+            return;
+        }
+
+        Failpoints.Hit(Failpoint.RetryWritten);
+        var position = pending.Position with { DueMs = dueMs };
+        var later = new PendingEvent(lane.Inbox.Id, position, EventState.Due, record)
+        {
+            HoldsKey = pending.HoldsKey,
+            Progress = pending.Progress,
+        };
+        lane.Postpone(pending, later, dueMs);
+    }
+
+    /// <summary>
+    /// Commits the new state of an event. Returns false if another run has already recorded the
+    /// event's outcome. Also returns false if the commit failed, in which case the event runs again
+    /// after a pause.
+    /// </summary>
+    private async ValueTask<bool> CommitAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        Commit commit
+    )
+    {
+        if (pending.MayHaveDuplicate)
+        {
+            commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
+        }
+
+        switch (await parts.Records.TryCommitAsync(lane.Inbox.Id, commit))
+        {
+            case CommitStatus.Committed:
+                return true;
+            case CommitStatus.ConditionFailed when pending.MayHaveDuplicate:
+                lane.Inbox.Ended(lane, [pending]);
+                lane.Release(pending);
+                return false;
+            default:
+                // The commit failed and left the event's record unchanged, so the event must run again.
+                Postpone(lane, pending, CommitRetryDelay);
+                return false;
+        }
+    }
+
+    private EventRecord WithFailure(
+        EventRecord record,
+        ErrorClass error,
+        string text,
+        string? stackTrace
+    )
+    {
+        var attempt = record.Attempt + 1;
+        var last = new EventError(attempt, parts.NowMs, error, text);
+        return record with
+        {
+            Attempt = attempt,
+            LastError = text.Length <= 1_024 ? text : text[..1_024],
+            Errors = EventErrors.Add(record.Errors, last),
+            StackTrace = stackTrace,
+        };
+    }
+
+    /// <summary>Runs the event again later. This does not count as an attempt.</summary>
+    public void PostponeOverloaded(FunctionLane lane, PendingEvent pending) =>
+        Postpone(lane, pending, retries.GetOverloadDelay());
+
+    /// <summary>Runs the event again after a delay. This does not count as an attempt.</summary>
+    public void Postpone(FunctionLane lane, PendingEvent pending, TimeSpan wait) =>
+        lane.Postpone(pending, parts.NowMs + (long)wait.TotalMilliseconds);
+}

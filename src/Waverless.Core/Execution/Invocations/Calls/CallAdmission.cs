@@ -1,0 +1,192 @@
+using System.Runtime.CompilerServices;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations.Idempotency;
+using Waverless.Runtime;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>
+/// Applies the limits on backlog, concurrency and payload size to calls from outside, and waits for their
+/// cascades. The caller keeps the app version loaded.
+/// </summary>
+internal sealed class CallAdmission(
+    FunctionRunner runner,
+    Backlog backlog,
+    CascadeRegistry cascades
+)
+{
+    private readonly AttemptFactory _attempts = new(runner);
+
+    /// <summary>Returns whether a call may start or wait. If not, also returns its result.</summary>
+    public bool Accepts(
+        DeployedFunction function,
+        CancellationToken ct,
+        out InvocationResult rejection
+    )
+    {
+        rejection = default;
+        if (ct.IsCancellationRequested)
+        {
+            rejection = CallRejection.Cancelled(function.Address);
+            return false;
+        }
+
+        if (backlog.HasRoom(function.Address.App))
+        {
+            return true;
+        }
+
+        var reason = $"The backlog of '{function.Address.App}' is full; try again later.";
+        rejection = runner.Listeners.Rejected(
+            function,
+            InvocationResult.Fail(InvocationStatus.Overloaded, reason)
+        );
+        return false;
+    }
+
+    /// <summary>Runs a call that holds a concurrency slot and whose payload is in memory.</summary>
+    public ValueTask<InvocationResult> RunNowAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var now = runner.Time.GetTimestamp();
+        var deadline = _attempts.DeadlineOf(function, request, now);
+        return RunAdmitted(function, request, request.Payload, null, deadline, now, ct);
+    }
+
+    /// <summary>Waits for a concurrency slot and the payload, runs the call and releases the slot.</summary>
+    public async ValueTask<InvocationResult> RunLaterAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var deadline = _attempts.DeadlineOf(function, request, runner.Time.GetTimestamp());
+        using var timeout = new CancellationTokenSource(
+            deadline.Remaining(runner.Time),
+            runner.Time
+        );
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        var cascade = request.WaitForCascade ? cascades.Begin() : null;
+        try
+        {
+            var result = await WaitAndRunAsync(function, request, cascade, deadline, either, ct);
+            if (cascade is null)
+            {
+                return result;
+            }
+
+            // The call has already released its concurrency slot, so waiting for the cascade does not
+            // block other calls.
+            cascade.RootEnded(failed: !result.IsCompleted);
+            await cascades.WaitAsync(cascade, either.Token);
+            return result with { Cascade = cascade.CreateReport() };
+        }
+        catch (OperationCanceledException)
+        {
+            return ct.IsCancellationRequested
+                ? CallRejection.Cancelled(function.Address)
+                : runner.Listeners.Rejected(
+                    function,
+                    InvocationResult.Fail(
+                        InvocationStatus.TimedOut,
+                        $"'{function.Address}' did not start before the deadline."
+                    )
+                );
+        }
+        finally
+        {
+            if (cascade is not null)
+            {
+                cascades.Close(cascade);
+            }
+        }
+    }
+
+    private async ValueTask<InvocationResult> WaitAndRunAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        Cascade? cascade,
+        Deadline deadline,
+        CancellationTokenSource either,
+        CancellationToken ct
+    )
+    {
+        if (!await function.Gate.EnterAsync(either.Token))
+        {
+            return runner.Listeners.Rejected(function, CallRejection.QueueFull(function));
+        }
+
+        try
+        {
+            // An idempotency key needs the hash of the whole payload before the function starts.
+            var readers = function.App.Loaded.Traits.StreamReaders;
+            if (request.IdempotencyKey is null && readers.Contains(function.Address.Function))
+            {
+                var start = runner.Time.GetTimestamp();
+                return await RunAdmitted(
+                    function,
+                    request,
+                    request.Payload,
+                    cascade,
+                    deadline,
+                    start,
+                    ct
+                );
+            }
+
+            var bodyMax = function.Manifest.Limits.Body;
+            var payload = RequestInput.NeededPayloadOf(request, function);
+            using var lease = runner.Budget.Open(payload);
+            var read = await PayloadReader.ReadAsync(payload, bodyMax, lease, either.Token);
+            if (read.Rejection is { } refusal)
+            {
+                return runner.Listeners.Rejected(function, refusal.WithFunction(function.Address));
+            }
+
+            var now = runner.Time.GetTimestamp();
+            return await RunAdmitted(function, request, read.Payload, cascade, deadline, now, ct);
+        }
+        finally
+        {
+            function.Gate.Exit();
+        }
+    }
+
+    private ValueTask<InvocationResult> RunAdmitted(
+        DeployedFunction function,
+        InvocationRequest request,
+        Payload payload,
+        Cascade? cascade,
+        Deadline deadline,
+        long now,
+        CancellationToken ct
+    )
+    {
+        if (payload.Bytes.Length > function.Manifest.Limits.Body)
+        {
+            var tooLarge = PayloadReader
+                .TooLarge(payload.Bytes.Length, function.Manifest.Limits.Body)
+                .WithFunction(function.Address);
+            return new ValueTask<InvocationResult>(runner.Listeners.Rejected(function, tooLarge));
+        }
+
+        var root = _attempts.Root(function, request, payload, cascade, deadline);
+        return request.IdempotencyKey is null
+            ? runner.Starter.RunAsync(function, root, slot: null, now, ct)
+            : runner.Starter.RunOnceAsync(
+                function,
+                root,
+                IdempotencyRequest.Of(function, request, root.Home, payload),
+                deadline,
+                slot: null,
+                ct
+            );
+    }
+}

@@ -1,0 +1,206 @@
+using System.Runtime.CompilerServices;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations.Idempotency;
+using Waverless.Runtime;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Calls functions for host code and HTTP requests, on this node or on another one.</summary>
+/// <param name="finder">Finds the functions.</param>
+/// <param name="admission">Runs calls on this node.</param>
+/// <param name="ready">Delays calls until the node is ready.</param>
+/// <param name="router">Decides on which node a call runs. Null if all calls run on this node.</param>
+internal sealed class FunctionInvoker(
+    FunctionFinder finder,
+    CallAdmission admission,
+    NodeReadiness ready,
+    ICallRouter? router
+) : IFunctionInvoker
+{
+    /// <summary>Maximum number of times that a call is redirected because its partition moved.</summary>
+    private const int RedirectsMax = 3;
+
+    /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
+    public NodeActivity? Activity { get; init; }
+
+    public ValueTask<InvocationResult> InvokeAsync(
+        InvocationRequest request,
+        CancellationToken ct = default
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        ArgumentNullException.ThrowIfNull(request);
+        return Activity is { } activity
+            ? TrackAsync(activity, request, ct)
+            : RouteAsync(request, ct);
+    }
+
+    // A separate method, so that the closure is allocated only if Activity is set.
+    private ValueTask<InvocationResult> TrackAsync(
+        NodeActivity activity,
+        InvocationRequest request,
+        CancellationToken ct
+    ) => activity.TrackAsync(() => RouteAsync(request, ct));
+
+    private ValueTask<InvocationResult> RouteAsync(InvocationRequest request, CancellationToken ct)
+    {
+        if (!ready.IsReady)
+        {
+            return InvokeWhenReadyAsync(request, ct);
+        }
+
+        var function = request.Target;
+        if (
+            !finder.TryEnter(function)
+            && finder.Enter(request.Function, null, isNested: false, out function) is { } refused
+        )
+        {
+            return new ValueTask<InvocationResult>(refused);
+        }
+
+        // Whether a .NET function uses a database transaction is known only when the function runs.
+        return
+            router is not null
+            && function!.App.Loaded.Traits.Kind == InstanceKind.Managed
+            && request.Payload.Reader is null
+            ? RunWithRedirectsAsync(function, request, ct)
+            : PlaceAsync(function!, request, ct);
+    }
+
+    private async ValueTask<InvocationResult> InvokeWhenReadyAsync(
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            await ready.EnsureOpen().OrCancelledAsync(ct);
+        }
+        catch (OperationCanceledException)
+        {
+            return ct.IsCancellationRequested
+                ? CallRejection.Cancelled(request.Function)
+                : CallRejection.Stopping(request.Function);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.Unavailable,
+                $"The node did not start: {failure.Message}"
+            );
+        }
+
+        return await RouteAsync(request, ct);
+    }
+
+    /// <summary>
+    /// Runs a function that may use a database transaction. If the function's partition moves during the
+    /// call, the call is retried on the new owner, because only the owner can commit.
+    /// </summary>
+    private async ValueTask<InvocationResult> RunWithRedirectsAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var result = await PlaceAsync(function, request, ct);
+        for (var moves = 0; result.HasMoved && moves < RedirectsMax; moves++)
+        {
+            // Enter as a nested call, so that the call is forwarded even while this node is stopping.
+            if (finder.Enter(request.Function, null, isNested: true, out var found) is not null)
+            {
+                return result;
+            }
+
+            result = await PlaceAsync(found!, request, ct);
+        }
+
+        return result;
+    }
+
+    /// <summary>Runs a call, and then releases its app version and its concurrency slot.</summary>
+    private ValueTask<InvocationResult> PlaceAsync(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var (hasSlot, isPending) = (false, false);
+        try
+        {
+            var running = Start(function, request, ref hasSlot, ct);
+            isPending = !running.IsCompleted;
+            return isPending ? ReleaseLaterAsync(running, function, hasSlot) : running;
+        }
+        finally
+        {
+            if (!isPending)
+            {
+                FunctionFinder.Leave(function, hasSlot);
+            }
+        }
+    }
+
+    private static async ValueTask<InvocationResult> ReleaseLaterAsync(
+        ValueTask<InvocationResult> running,
+        DeployedFunction function,
+        bool hasSlot
+    )
+    {
+        try
+        {
+            return await running;
+        }
+        finally
+        {
+            FunctionFinder.Leave(function, hasSlot);
+        }
+    }
+
+    private ValueTask<InvocationResult> Start(
+        DeployedFunction function,
+        InvocationRequest request,
+        ref bool hasSlot,
+        CancellationToken ct
+    )
+    {
+        if (router?.PlaceOf(function, CallRoute.Of(request)) is { IsLocal: false } place)
+        {
+            return ForwardAsync(place, function, request, ct);
+        }
+
+        if (!admission.Accepts(function, ct, out var rejection))
+        {
+            return new(rejection);
+        }
+
+        hasSlot =
+            request.Payload.Reader is null && !request.WaitForCascade && function.Gate.TryEnter();
+        return hasSlot
+            ? admission.RunNowAsync(function, request, ct)
+            : admission.RunLaterAsync(function, request, ct);
+    }
+
+    /// <summary>
+    /// Runs a call on another node, or on this node if the router does not forward the call.
+    /// </summary>
+    private async ValueTask<InvocationResult> ForwardAsync(
+        CallPlace place,
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var forwarded = await router!.ForwardAsync(place, function, null, request, ct);
+        return forwarded.Result
+            ?? forwarded.Resolve(
+                admission.Accepts(function, ct, out var rejection)
+                    ? await admission.RunLaterAsync(function, request, ct)
+                    : rejection
+            );
+    }
+}

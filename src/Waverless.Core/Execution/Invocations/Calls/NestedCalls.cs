@@ -1,0 +1,291 @@
+using System.Runtime.CompilerServices;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations.Idempotency;
+using Waverless.Runtime;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Runs the calls that functions make to other functions.</summary>
+internal sealed class NestedCalls(
+    FunctionRunner runner,
+    FunctionFinder finder,
+    IGuestThreads threads,
+    ICallRouter? router,
+    ulong bootId
+)
+{
+    /// <summary>Maximum nesting of synchronous calls.</summary>
+    public const int CallDepthMax = 16;
+
+    private readonly AttemptFactory _attempts = new(runner);
+    private readonly WaitingThreads _waitingThreads = new(threads);
+    private readonly RemoteCallWaits _remoteWaits = new(bootId);
+
+    /// <summary>
+    /// Calls a function on behalf of another function, which waits for the response.
+    /// </summary>
+    public async ValueTask<InvocationResult> CallAsync(
+        Caller caller,
+        FunctionAddress callee,
+        Payload payload,
+        string? idempotencyKey,
+        TraceRef trace,
+        ResultSlot? slot,
+        CancellationToken ct
+    )
+    {
+        if (caller.CallDepth + 1 > CallDepthMax)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.Overloaded,
+                $"'{caller.Address}' calls '{callee}' at depth {caller.CallDepth + 1}; "
+                    + $"expected at most {CallDepthMax} nested calls."
+            );
+        }
+
+        var version = caller.VersionFor(callee);
+        if (finder.Enter(callee, version, isNested: true, out var function) is { } refused)
+        {
+            return refused;
+        }
+
+        try
+        {
+            var route = new CallRoute(
+                TriggerKind.Rpc,
+                null,
+                idempotencyKey is not null,
+                caller.Hops
+            );
+            var place = router?.PlaceOf(function!, route) ?? CallPlace.Local;
+            var forwarded = default(ForwardedCall);
+            if (!place.IsLocal)
+            {
+                var request = new InvocationRequest(callee, payload)
+                {
+                    Trigger = TriggerKind.Rpc,
+                    IdempotencyKey = idempotencyKey,
+                    Hops = caller.Hops,
+                    Trace = trace.ToContext(),
+                    Carried = trace.Carried,
+                };
+                forwarded = await ForwardNestedAsync(place, function!, caller, request, ct);
+                if (forwarded.Result is { } answered)
+                {
+                    return answered;
+                }
+            }
+
+            return forwarded.Resolve(
+                await CallLocalAsync(caller, function!, payload, idempotencyKey, trace, slot, ct)
+            );
+        }
+        finally
+        {
+            function!.App.Leave();
+        }
+    }
+
+    private async ValueTask<InvocationResult> CallLocalAsync(
+        Caller caller,
+        DeployedFunction function,
+        Payload payload,
+        string? idempotencyKey,
+        TraceRef trace,
+        ResultSlot? slot,
+        CancellationToken ct
+    )
+    {
+        var hasSlot = function.Gate.TryEnter();
+        try
+        {
+            if (!function.Manifest.Rpc)
+            {
+                return InvocationResult.Fail(
+                    InvocationStatus.NotCallable,
+                    $"'{function.Address}' does not declare 'rpc'."
+                );
+            }
+
+            if (!hasSlot && !SharesSlot(function, caller))
+            {
+                var left = threads.IsGuestThread
+                    ? WaitOnThread(function, caller, ct)
+                    : await WaitForSlotAsync(function, caller, ct);
+                if (left is { } late)
+                {
+                    return late;
+                }
+
+                hasSlot = true;
+            }
+
+            using var lease = runner.Budget.Open(payload);
+            if (payload.Reader is not null && function.Commit == CommitMode.Atomic)
+            {
+                var bodyMax = function.Manifest.Limits.Body;
+                var read = await PayloadReader.ReadAsync(payload, bodyMax, lease, ct);
+                if (read.Rejection is { } unread)
+                {
+                    return unread.WithFunction(function.Address);
+                }
+
+                payload = read.Payload;
+            }
+
+            var now = runner.Time.GetTimestamp();
+            var nested = _attempts.Nested(caller, function, payload, trace, now, !hasSlot);
+            if (idempotencyKey is null)
+            {
+                return await runner.Starter.RunAsync(function, nested, slot, now, ct);
+            }
+
+            var principal = $"app:{caller.Address.App}";
+            return await runner.Starter.RunOnceAsync(
+                function,
+                nested,
+                new IdempotencyRequest(nested.Home, principal, idempotencyKey, payload),
+                nested.Deadline,
+                slot,
+                ct
+            );
+        }
+        finally
+        {
+            if (hasSlot)
+            {
+                function.Gate.Exit();
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns whether a nested call uses the concurrency slot of its caller. An app's concurrency
+    /// limit counts only calls from outside the app. Nested calls within the app use the slot of the
+    /// outer call.
+    /// </summary>
+    private static bool SharesSlot(DeployedFunction function, in Caller caller)
+    {
+        var gate = function.App.Gate;
+        if (function.Gate != gate)
+        {
+            return false;
+        }
+
+        var above = caller.Invocation;
+        while (above is not null && above.Gate != gate)
+        {
+            above = above.Parent;
+        }
+
+        return above is not null || caller.Address.App == function.Address.App;
+    }
+
+    /// <summary>
+    /// Blocks the current thread until the called function has a free concurrency slot. Returns null
+    /// on success, otherwise the failure. Used for synchronous guests, whose nested calls run on the
+    /// guest's own thread.
+    /// </summary>
+    private InvocationResult? WaitOnThread(
+        DeployedFunction function,
+        in Caller caller,
+        CancellationToken ct
+    )
+    {
+        if (!_waitingThreads.TryBegin(function.Gate))
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.Overloaded,
+                $"'{caller.Address}' cannot call '{function.Address}', because all other guest "
+                    + $"threads are already waiting (limit: {threads.ThreadsMax}); try again later."
+            );
+        }
+
+        try
+        {
+            return runner.Waiter.Wait(WaitForSlotAsync(function, caller, ct));
+        }
+        finally
+        {
+            _waitingThreads.End(function.Gate);
+        }
+    }
+
+    /// <summary>
+    /// Waits until the function has a free slot. Returns null, or the reason why the wait failed.
+    /// </summary>
+    private async ValueTask<InvocationResult?> WaitForSlotAsync(
+        DeployedFunction function,
+        Caller caller,
+        CancellationToken ct
+    )
+    {
+        using var bound = WaitCancellation.Of(caller.Deadline, runner.Time, ct);
+        var entering = EnterAsync(function.Gate, bound.Token);
+        var blocked = (caller.Invocation ?? _remoteWaits.FindLocalCaller(caller)) is { } waiter
+            ? new BlockedByGate(waiter, caller.Address, bound, function, entering)
+            : null;
+        runner.Locks.Deadlocks.Begin(blocked);
+        var isGranted = false;
+        try
+        {
+            isGranted = await entering;
+            return null;
+        }
+        catch (OperationCanceledException)
+        {
+            return blocked?.Deadlock is { } deadlock
+                    ? InvocationResult.Fail(InvocationStatus.Deadlock, deadlock)
+                : caller.Deadline.Remaining(runner.Time) > TimeSpan.Zero
+                    ? CallRejection.Cancelled(function.Address)
+                : InvocationResult.Fail(
+                    InvocationStatus.TimedOut,
+                    $"'{function.Address}' did not start before the deadline of "
+                        + $"'{caller.Address}'. The called function is limited to a "
+                        + $"concurrency of {function.Gate.Concurrency}."
+                );
+        }
+        finally
+        {
+            runner.Locks.Deadlocks.End(blocked, isGranted);
+        }
+
+        // Converts the ValueTask to a Task. The enclosing method and BlockedByGate both use the
+        // result, and a ValueTask allows only one consumer.
+        static async Task<bool> EnterAsync(Gate gate, CancellationToken ct) =>
+            await gate.EnterNestedAsync(ct);
+    }
+
+    /// <summary>Forwards a nested call to another node.</summary>
+    private async ValueTask<ForwardedCall> ForwardNestedAsync(
+        CallPlace place,
+        DeployedFunction function,
+        Caller caller,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var hasTimedOut = true;
+        var wait =
+            place.Node is { } node && caller.Invocation is { } waiter
+                ? _remoteWaits.Begin(waiter, function.Address, node)
+                : null;
+        try
+        {
+            var forwarded = await router!.ForwardAsync(place, function, caller, request, ct);
+            hasTimedOut = forwarded.Result is { Status: InvocationStatus.TimedOut };
+            return forwarded;
+        }
+        finally
+        {
+            if (wait is not null)
+            {
+                _remoteWaits.End(wait, hasTimedOut);
+            }
+        }
+    }
+}

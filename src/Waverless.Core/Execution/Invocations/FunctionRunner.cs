@@ -1,0 +1,368 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>
+/// Runs one attempt of a function: provides an <see cref="InvocationHost"/>, measures the run, and
+/// commits the buffered writes. The caller handles admission, threads and retries.
+/// </summary>
+internal sealed class FunctionRunner
+{
+    private readonly ConcurrentDictionary<FunctionAddress, ILogger> _loggers = new();
+    private readonly IGuestThreads _threads;
+    private readonly double _microsPerTick;
+    private ulong _lastId;
+
+    public FunctionRunner(
+        CommitPipeline commits,
+        LockLeases locks,
+        TimeProvider time,
+        IGuestThreads threads,
+        FunctionFinder finder,
+        ICallRouter? router
+    )
+    {
+        (Commits, Locks, Time, _threads) = (commits, locks, time, threads);
+        _microsPerTick = 1e6 / time.TimestampFrequency;
+        Waiter = new ThreadWaiter(threads);
+        Starter = new CallStarter(this, threads, new IdempotentCalls(commits, time));
+        Calls = new NestedCalls(this, finder, threads, router, locks.BootId);
+    }
+
+    public CommitPipeline Commits { get; }
+
+    public LockLeases Locks { get; }
+
+    /// <summary>Reads and writes blobs.</summary>
+    public required BlobStore Blobs { get; init; }
+
+    public ExclusiveTurns Turns { get; } = new();
+
+    public TimeProvider Time { get; }
+
+    /// <summary>Stores the progress of jobs.</summary>
+    public required JobRuns Jobs { get; init; }
+
+    /// <summary>Computes the delay before a failed step of a workflow runs again.</summary>
+    public required RetryPolicy Retries { get; init; }
+
+    /// <summary>Clock for the delays before an attempt is repeated.</summary>
+    public required TimeProvider DelayClock { get; init; }
+
+    /// <summary>Receives the start and the end of every invocation.</summary>
+    public required InvocationListeners Listeners { get; init; }
+
+    /// <summary>Records invocations that have ended. Null if the history is disabled.</summary>
+    public HistoryRecorder? History => Listeners.Recorder;
+
+    public required TransactionMetrics Transactions { get; init; }
+
+    public ThreadWaiter Waiter { get; }
+
+    /// <summary>Cancelled when a stopping node no longer waits for running functions.</summary>
+    public required CancellationToken Stopping { get; init; }
+
+    /// <summary>Executes calls between functions.</summary>
+    public NestedCalls Calls { get; }
+
+    public CallStarter Starter { get; }
+
+    /// <summary>Limits the memory of buffered payloads.</summary>
+    public required PayloadBudget Budget { get; init; }
+
+    public required ILoggerFactory Loggers { get; init; }
+
+    public ulong NextId() => Interlocked.Increment(ref _lastId);
+
+    /// <summary>Converts ticks of the node's clock to microseconds.</summary>
+    public double MicrosOf(long ticks) => ticks * _microsPerTick;
+
+    public ILogger LoggerOf(FunctionAddress function) =>
+        _loggers.GetOrAdd(
+            function,
+            static (address, factory) => factory.CreateLogger($"Waverless.Functions.{address}"),
+            Loggers
+        );
+
+    /// <summary>
+    /// Runs an attempt, and repeats it as long as its commit conflicts with other commits.
+    /// </summary>
+    /// <param name="function">Function to run.</param>
+    /// <param name="call">The attempt.</param>
+    /// <param name="now">Current timestamp of the node's clock.</param>
+    public ValueTask<FunctionOutcome> RunAsync(
+        DeployedFunction function,
+        FunctionCall call,
+        long now
+    )
+    {
+        var running = RunOnceAsync(function, call, now);
+        if (function.Commit != CommitMode.Atomic)
+        {
+            return running;
+        }
+
+        if (running.IsCompletedSuccessfully)
+        {
+            var outcome = running.Result;
+            return outcome.IsConflict
+                ? RerunAsync(outcome, function, call)
+                : new ValueTask<FunctionOutcome>(outcome);
+        }
+
+        if (!function.App.Loaded.Traits.RunsSynchronously)
+        {
+            // EndLaterAsync already reruns an asynchronous function after a commit conflict.
+            return running;
+        }
+
+        // After a commit conflict, a synchronous function must run again. Use the current thread if
+        // it is a guest thread.
+        return _threads.IsGuestThread
+            ? RerunAsync(Waiter.Wait(running), function, call)
+            : RerunLaterAsync(running, function, call);
+    }
+
+    /// <summary>
+    /// Runs a synchronous function again on the current guest thread, after its commit had a
+    /// conflict.
+    /// </summary>
+    public FunctionOutcome RerunInline(
+        FunctionOutcome outcome,
+        DeployedFunction function,
+        in FunctionCall call
+    )
+    {
+        using var rerun = new Rerun(this, call);
+        while (Waiter.Wait(rerun.PrepareAsync(outcome)))
+        {
+            outcome = Waiter.Wait(RunAgainAsync(function, call, rerun));
+        }
+
+        return outcome;
+    }
+
+    private async ValueTask<FunctionOutcome> RerunLaterAsync(
+        ValueTask<FunctionOutcome> running,
+        DeployedFunction function,
+        FunctionCall call
+    ) => await RerunAsync(await running, function, call);
+
+    private ValueTask<FunctionOutcome> RerunAsync(
+        FunctionOutcome outcome,
+        DeployedFunction function,
+        in FunctionCall call
+    )
+    {
+        if (!outcome.IsConflict)
+        {
+            return new ValueTask<FunctionOutcome>(outcome);
+        }
+
+        if (!function.App.Loaded.Traits.RunsSynchronously)
+        {
+            return RerunAwaitingAsync(outcome, function, call);
+        }
+
+        if (_threads.IsGuestThread)
+        {
+            return new ValueTask<FunctionOutcome>(RerunInline(outcome, function, call));
+        }
+
+        // The retry of a synchronous function may block, so it must run on the GuestThreads pool. If
+        // the pool rejects the retry, return the commit conflict.
+        var work = new GuestRerun(this, function, call, outcome);
+        return _threads.TryQueue(work)
+            ? new ValueTask<FunctionOutcome>(work.Task)
+            : new ValueTask<FunctionOutcome>(outcome);
+    }
+
+    private async ValueTask<FunctionOutcome> RerunAwaitingAsync(
+        FunctionOutcome outcome,
+        DeployedFunction function,
+        FunctionCall call
+    )
+    {
+        using var rerun = new Rerun(this, call);
+        while (await rerun.PrepareAsync(outcome))
+        {
+            outcome = await RunAgainAsync(function, call, rerun);
+        }
+
+        return outcome;
+    }
+
+    private ValueTask<FunctionOutcome> RunAgainAsync(
+        DeployedFunction function,
+        in FunctionCall call,
+        Rerun rerun
+    ) => RunOnceAsync(function, call with { Rerun = rerun }, Time.GetTimestamp());
+
+    private ValueTask<FunctionOutcome> RunOnceAsync(
+        DeployedFunction function,
+        FunctionCall call,
+        long now
+    )
+    {
+        call.Invocation.StartTimestamp = now;
+        var around = Activity.Current;
+        var isCold = Listeners.Began(function, call, out var activity);
+        call.Invocation.Window?.Restart();
+        var host = new InvocationHost(new InvocationRun(this, function, call, activity), isCold);
+        var fault = Listeners.FaultOf(call.Invocation);
+        ValueTask<InvocationResult> running;
+        try
+        {
+            running =
+                fault == InvocationFault.None
+                    ? function.App.Loaded.InvokeAsync(call.Invocation, host, call.Cancellation)
+                    : RunWithFault(fault, function, call, host);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            running = new ValueTask<InvocationResult>(RuntimeFailed(function, failure));
+        }
+
+        ValueTask<FunctionOutcome> ended;
+        if (running.IsCompletedSuccessfully)
+        {
+            var ending = host.FinishAsync(running.Result);
+            if (ending.IsCompletedSuccessfully && fault != InvocationFault.CrashAfterCommit)
+            {
+                var outcome = ending.Result;
+                host.End(outcome);
+                return new ValueTask<FunctionOutcome>(outcome);
+            }
+
+            ended = EndLaterAsync(ending, host, function, call);
+        }
+        else
+        {
+            ended = FinishLaterAsync(running, host, function, call);
+        }
+
+        if (fault == InvocationFault.CrashAfterCommit)
+        {
+            ended = FaultyRun.LoseResultAsync(ended, call.Invocation);
+        }
+
+        if (activity is not null)
+        {
+            // Restore the caller's activity, so that the caller does not continue in the function's
+            // activity.
+            Activity.Current = around;
+        }
+
+        return ended;
+    }
+
+    // A separate method, so that invocations without an injected fault do not allocate a closure.
+    private static ValueTask<InvocationResult> RunWithFault(
+        InvocationFault fault,
+        DeployedFunction function,
+        FunctionCall call,
+        InvocationHost host
+    ) =>
+        FaultyRun.RunAsync(
+            fault,
+            call.Invocation,
+            async () =>
+            {
+                var result = await function.App.Loaded.InvokeAsync(
+                    call.Invocation,
+                    host,
+                    call.Cancellation
+                );
+
+                // A crash loses what the function has kept in memory for its retry.
+                call.Pending?.Progress = null;
+                return result;
+            }
+        );
+
+    private static InvocationResult RuntimeFailed(DeployedFunction function, Exception failure) =>
+        InvocationResult.Fail(
+            InvocationStatus.Failed,
+            $"The runtime of '{function.Address}' failed: {failure.Message}"
+        );
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<FunctionOutcome> FinishLaterAsync(
+        ValueTask<InvocationResult> running,
+        InvocationHost host,
+        DeployedFunction function,
+        FunctionCall call
+    )
+    {
+        InvocationResult result;
+        try
+        {
+            result = await running;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            result = RuntimeFailed(function, failure);
+        }
+
+        return await EndLaterAsync(host.FinishAsync(result), host, function, call);
+    }
+
+    /// <summary>
+    /// Waits for an invocation to end, and retries the function after a commit conflict.
+    /// </summary>
+    /// <remarks>
+    /// Do not split this method: a second async method would add as much time as a fast function
+    /// takes to run.
+    /// </remarks>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<FunctionOutcome> EndLaterAsync(
+        ValueTask<FunctionOutcome> ending,
+        InvocationHost host,
+        DeployedFunction function,
+        FunctionCall call
+    )
+    {
+        var outcome = await ending;
+        host.End(outcome);
+        var isFirst = call.Rerun is null && !function.App.Loaded.Traits.RunsSynchronously;
+        return outcome.IsConflict && isFirst
+            ? await RerunAwaitingAsync(outcome, function, call)
+            : outcome;
+    }
+}
+
+/// <summary>Repeats a call on a guest thread after its commit had a conflict.</summary>
+internal sealed class GuestRerun(
+    FunctionRunner runner,
+    DeployedFunction function,
+    FunctionCall call,
+    FunctionOutcome first
+)
+    : TaskCompletionSource<FunctionOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
+        IThreadWork
+{
+    public void Run()
+    {
+        try
+        {
+            TrySetResult(runner.RerunInline(first, function, call));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            TrySetException(failure);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Ends an invocation that has a database transaction.</summary>
+/// <param name="run">The run that has ended.</param>
+/// <param name="shared">The transaction.</param>
+/// <param name="release">Releases the services of the invocation, including the transaction.</param>
+internal sealed class DatabaseCommit(
+    InvocationRun run,
+    ISharedTransaction shared,
+    Func<ValueTask> release
+)
+{
+    /// <summary>
+    /// Whether the invocation must also commit to its partition. If true, the function's database
+    /// transaction becomes part of that commit. If false, the transaction commits separately.
+    /// </summary>
+    private bool IsBoundToPartition =>
+        run.Transaction is not null
+        || run.Attempt.Lane is not null
+        || run.Attempt.Claim is not null
+        || !run.Locks.IsEmpty
+        || (run.Attempt.ResultSlot is { } answer && answer.Partition == run.Call.Home);
+
+    /// <summary>Commits the transaction and the invocation's writes together, or rolls both back.</summary>
+    public async ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
+    {
+        var final = new FinalCommit(run, shared);
+        var mustWait = false;
+        try
+        {
+            if (shared.Failure is { Status: InvocationStatus.Conflict } conflict)
+            {
+                return final.Rejected(conflict);
+            }
+
+            // Another invocation may have exclusive access to the partition and be waiting for this
+            // function's row locks. Waiting for the partition here would then deadlock. Roll back
+            // instead, and run the function again after the other invocation.
+            mustWait =
+                result.IsCompleted
+                && final.MustWaitForTurn
+                && run.Runner.Turns.IsTaken(run.Call.Home);
+            if (mustWait)
+            {
+                return final.Rejected(
+                    new TransactionFailure(
+                        InvocationStatus.Conflict,
+                        $"Another call had the exclusive right to commit in {run.Call.Home}."
+                    )
+                );
+            }
+
+            if (
+                !result.IsCompleted
+                || run.Transaction is { IsConflicted: true }
+                || run.Call.Replay?.Preview is not null
+            )
+            {
+                return await final.FinishAsync(result);
+            }
+
+            var hasChanges = await shared.CompleteAsync();
+            if (shared.Failure is null)
+            {
+                if (final.HasToCommit() || (hasChanges && IsBoundToPartition))
+                {
+                    return await final.CommitAtomicAsync(run.EnsureTransaction(), result);
+                }
+
+                await shared.CommitAsync();
+            }
+
+            return shared.Failure is { } failure
+                ? final.Rejected(failure)
+                : await final.FinishAsync(result);
+        }
+        finally
+        {
+            var released = ReleaseAsync(shared.WhenIdle, release);
+            if (shared.WhenIdle.IsCompleted)
+            {
+                await released;
+            }
+
+            if (mustWait)
+            {
+                await final.WaitForTurnsAsync();
+            }
+        }
+    }
+
+    private static async Task ReleaseAsync(Task idle, Func<ValueTask> release)
+    {
+        try
+        {
+            await idle;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // Ignored, because the database transaction has already reported this failure.
+        }
+
+        await release();
+    }
+}

@@ -1,0 +1,112 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>The blobs that an invocation has opened.</summary>
+internal sealed class InvocationBlobs(InvocationRun run)
+{
+    private readonly List<KvBlobReader> _readers = [];
+    private readonly List<KvBlobWriter> _writers = [];
+
+    private BlobStore Blobs => run.Runner.Blobs;
+
+    public async ValueTask<KvBlobReader?> OpenReadAsync(KvKey key, CancellationToken ct)
+    {
+        var function = run.Function;
+        run.Permissions.Demand(key.Span, KeyOperations.Get);
+        var (partition, local) = run.Commits.Locate(function.Address.App, key);
+        if (!run.IsAtomic)
+        {
+            run.Carried?.Drop();
+        }
+
+        await run.ConfirmAsync(ct);
+        try
+        {
+            var reader =
+                run.IsAtomic && partition == run.Call.Home
+                    ? await OpenOwnBlobAsync(local, ct)
+                    : await Blobs.OpenReadAsync(partition, local, ct);
+            if (reader is not null)
+            {
+                run.Permissions.OwnKey.RecordRead(key.Span, reader.Number);
+                _readers.Add(reader);
+            }
+
+            return reader;
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    public async ValueTask<KvBlobWriter> OpenWriteAsync(KvKey key, CancellationToken ct)
+    {
+        var function = run.Function;
+        run.Permissions.Demand(key.Span, KeyOperations.Set);
+        if (key.Span.StartsWith("@"u8))
+        {
+            KeyPermissions.Demand(CapabilityCheck.Denied(KvRejection.OtherApp(key.Span, function)));
+        }
+
+        run.ThrowIfDryRun("writes a blob");
+        var partition = run.Commits.PartitionOf(function.Address.App, key.Span);
+        if (run.IsAtomic && partition != run.Call.Home)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                KvRejection.CrossPartition(run.Call.Home, partition).Reason!
+            );
+        }
+
+        run.Carried?.Drop();
+        await run.ConfirmAsync(ct);
+        var writer = Blobs.OpenWrite(partition, key, isOfInvocation: true);
+        _writers.Add(writer);
+        return writer;
+    }
+
+    /// <summary>
+    /// Closes all readers and releases all writers. Blobs that were not committed can then be
+    /// deleted.
+    /// </summary>
+    public void Close()
+    {
+        _readers.ForEach(reader => reader.Dispose());
+        _writers.ForEach(writer => writer.Release());
+    }
+
+    private async ValueTask<KvBlobReader?> OpenOwnBlobAsync(KvKey key, CancellationToken ct)
+    {
+        var transaction = run.EnsureTransaction();
+        var value = new ArrayBufferWriter<byte>();
+        var read = await transaction.GetAsync(key, value, ct);
+        if (!read.Found)
+        {
+            return null;
+        }
+
+        return await Blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
+            ?? throw transaction.MarkConflicted();
+    }
+}

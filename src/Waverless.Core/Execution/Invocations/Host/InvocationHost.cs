@@ -1,0 +1,272 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Passes each request of a running function to the part that handles it.</summary>
+internal sealed class InvocationHost(InvocationRun run, bool isCold) : INodeHost
+{
+    private InvocationBlobs? _blobs;
+    private DatabaseCommit? _database;
+    private bool _hasWaited;
+
+    public CatalogSnapshot Catalog => run.Commits.Catalog;
+
+    public PayloadBudget Budget => run.Runner.Budget;
+
+    public InvocationLog Logs => run.Log;
+
+    public IWorkflowHost Workflows => field ??= new WorkflowHost(run);
+
+    // False for workflows, because each workflow step opens its own database connection.
+    public bool UsesTransaction =>
+        run.Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
+
+    private InvocationBlobs Blobs => _blobs ??= new(run);
+
+    public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
+        new InvocationReads(run).GetAsync(key, into, ct);
+
+    public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
+        IReadOnlyCollection<KvKey> keys,
+        CancellationToken ct
+    ) => new InvocationReads(run).GetManyAsync(keys, ct);
+
+    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
+        new InvocationReads(run).ScanAsync(range, ct);
+
+    public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct) =>
+        new InvocationWrites(run).CommitAsync(batch, ct);
+
+    public ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct) =>
+        Blobs.OpenReadAsync(key, ct);
+
+    public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct) =>
+        Blobs.OpenWriteAsync(key, ct);
+
+    public void Log(LogLevel level, string message)
+    {
+        run.ThrowIfEnded();
+        run.Log.Write(level, message);
+    }
+
+    public bool ShouldObserveLogs() =>
+        run.StoresLines && run.Function.Sampler.ShouldObserveLogs(run.Call.StartTimestamp);
+
+    public void ExpectLogs() => run.ExpectLogs();
+
+    public void ReportProgress(double value, string? text)
+    {
+        run.ThrowIfEnded();
+        run.Job.ReportProgress(value, text);
+    }
+
+    public void Join(ISharedTransaction transaction, Func<ValueTask> release) =>
+        _database = new DatabaseCommit(run, transaction, release);
+
+    public void DemandTransaction()
+    {
+        var function = run.Function;
+        if (!run.IsAtomic)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{function.Address}' commits each write immediately, so it cannot use a database "
+                    + "transaction. Use 'commit: atomic', which is the default."
+            );
+        }
+
+        function.UsesTransaction = true;
+    }
+
+    public JobId NewJobId(string function, JobOptions options) =>
+        JobMessage.NewId(
+            run.Commits.Catalog,
+            run.Commits.Jobs,
+            run.Function.Address.App,
+            function,
+            options
+        );
+
+    public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct)
+    {
+        var function = run.Function;
+        var needed = mode == LockMode.Write ? KeyOperations.Set : KeyOperations.Get;
+        run.Permissions.Demand(key.Span, needed);
+        var (partition, local) = run.Commits.Locate(function.Address.App, key);
+        if (run.IsAtomic && partition != run.Call.Home)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{function.Address}' commits in {run.Call.Home} but locks '{key}' in {partition}; "
+                    + "expected a key in the same partition, or 'commit: immediate'."
+            );
+        }
+
+        run.ThrowIfDryRun("takes a lock");
+        run.Carried?.Drop();
+        var name = new LockName(partition, new KvKey(local.Span.ToArray()));
+        return run.Locks.AcquireAsync(name, mode, run.Attempt, ct);
+    }
+
+    public bool Unlock(int lockId) => run.Locks.Release(lockId);
+
+    public ValueTask<InvocationResult> CallAsync(
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        CancellationToken ct
+    )
+    {
+        run.ThrowIfDryRun("calls another function");
+        run.Function.Profile?.RecordTrigger(
+            FrozenHash.Of(function.App, function.Function),
+            FrozenHash.Of(function.App),
+            run.MicrosSinceBegin
+        );
+        run.Carried?.Drop();
+        return run.IsEarly
+            ? CallConfirmedAsync(function, payload, idempotencyKey, ct)
+            : CallNowAsync(function, payload, idempotencyKey, ct);
+    }
+
+    public T Wait<T>(ValueTask<T> call)
+    {
+        _hasWaited |= !call.IsCompleted;
+        return run.Runner.Waiter.Wait(call);
+    }
+
+    public void Yield()
+    {
+        run.Call.Request?.QuickCaller?.StartMonitoring();
+        run.Runner.Waiter.Yield();
+    }
+
+    public void InstanceReady()
+    {
+        if (isCold)
+        {
+            run.Runner.Listeners.StartedCold(run.Function, run.TicksSinceBegin);
+        }
+    }
+
+    /// <summary>
+    /// Ends the invocation. Commits its buffered writes and then releases its locks.
+    /// </summary>
+    public ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
+    {
+        if (result.Error is not null)
+        {
+            result = run.Log.WithoutSecrets(result);
+        }
+
+        if (run.Call.Window is { HasFailed: true } window)
+        {
+            window.MaskFailures(run.Log.WithoutSecrets);
+        }
+
+        if (
+            run.Function.Manifest.ContentType is { } type
+            && result is { ContentType: null, Body.IsEmpty: false }
+        )
+        {
+            result = result with { ContentType = type };
+        }
+
+        return _database is { } database
+            ? database.FinishAsync(result)
+            : new FinalCommit(run, shared: null).FinishAsync(result);
+    }
+
+    /// <summary>
+    /// Reports the end of the invocation to metrics, traces and the history. All later requests of the
+    /// function fail.
+    /// </summary>
+    public void End(in FunctionOutcome outcome)
+    {
+        var now = run.Runner.Time.GetTimestamp();
+        var ticks = now - run.Call.StartTimestamp;
+        var end = new InvocationEnd
+        {
+            Result = outcome.Result,
+            IsConflict = outcome.IsConflict,
+            Function = run.Function,
+            Call = run.Call,
+            At = now,
+            Ticks = ticks,
+            Micros = run.Runner.MicrosOf(ticks),
+            IsCold = isCold,
+            HasWaited = _hasWaited,
+            Activity = run.Activity,
+            Traffic = run.Traffic,
+            Trace = run.Trace,
+            Lines = run.UsedLog?.Lines,
+            Buffered = run.UsedLog?.Buffered,
+        };
+        run.Runner.Listeners.Ended(end);
+        _blobs?.Close();
+        run.Dispose();
+    }
+
+    private async ValueTask<InvocationResult> CallConfirmedAsync(
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        CancellationToken ct
+    )
+    {
+        await run.ConfirmAsync(ct);
+        run.ThrowIfEnded();
+        return await CallNowAsync(function, payload, idempotencyKey, ct);
+    }
+
+    private ValueTask<InvocationResult> CallNowAsync(
+        FunctionAddress function,
+        Payload payload,
+        string? idempotencyKey,
+        CancellationToken ct
+    )
+    {
+        if (!run.IsAtomic)
+        {
+            return run.Runner.Calls.CallAsync(
+                Caller.Of(run.Call),
+                function,
+                payload,
+                idempotencyKey,
+                run.Trace,
+                null,
+                ct
+            );
+        }
+
+        run.Calls ??= new CallLog(run.Call);
+        var recorder = new CallRecorder(run.Runner, run.Call, run.Calls);
+        return recorder.CallAsync(
+            function,
+            payload,
+            idempotencyKey,
+            run.Trace,
+            run.Attempt.Rerun?.Turn,
+            ct
+        );
+    }
+}

@@ -1,0 +1,89 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Stores the progress and the result of the job that an invocation runs.</summary>
+internal sealed class InvocationJob(InvocationRun run)
+{
+    private JobProgress? _progress;
+
+    public void ReportProgress(double value, string? text)
+    {
+        if (JobTag.Of(run.Call.Event) is not { Caller: null } tag)
+        {
+            return;
+        }
+
+        var fresh = new JobProgress(
+            run.Runner.Jobs,
+            new JobId(tag.Key, run.Call.Home),
+            run.Call.Attempt
+        );
+        var progress = Interlocked.CompareExchange(ref _progress, fresh, null) ?? fresh;
+        progress.Report(
+            double.IsNaN(value) ? 0 : Math.Clamp(value, 0, 1),
+            text is null ? null : JobLimits.Truncate(run.Log.WithoutSecrets(text))
+        );
+    }
+
+    public void AppendResult(Commit commit, JobTag tag, in InvocationResult result)
+    {
+        if (JobRecords.ValidateResult(run.Call.Address, tag, result) is { } tooLarge)
+        {
+            throw new InvocationRefusedException(tooLarge.Status, tooLarge.Error!);
+        }
+
+        run.Commits.Jobs.Succeeded(
+            commit,
+            run.Call.Home,
+            run.Call.Address.Function,
+            run.Call.Event!,
+            tag,
+            TimeSpan.FromMicroseconds(run.MicrosSinceBegin),
+            _progress?.Last,
+            HideIfSecret(result)
+        );
+    }
+
+    /// <summary>
+    /// Marks a whole result as sensitive if it repeats a sensitive input outside the marked fields. The
+    /// input is no longer known when an operator reads the result.
+    /// </summary>
+    private InvocationResult HideIfSecret(in InvocationResult result)
+    {
+        if (run.Function.Sensitive is not { } fields)
+        {
+            return result;
+        }
+
+        var masked = fields.ApplyToResponse(new(result.Body), result.ContentType, [], int.MaxValue);
+        var text = Encoding.UTF8.GetString(masked.Bytes.Span);
+        return run.Log.WithoutSecrets(text) == text
+            ? result
+            : result with
+            {
+                Head = (result.Head ?? new ResponseHead(200, [])).WithSensitive([
+                    FunctionManifest.WholeResponse,
+                ]),
+            };
+    }
+}

@@ -1,0 +1,189 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Reads keys for an invocation, from its transaction or from the store.</summary>
+internal readonly struct InvocationReads(InvocationRun run)
+{
+    public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
+    {
+        var function = run.Function;
+        run.Permissions.Demand(key.Span, KeyOperations.Get);
+        var commits = run.Commits;
+        var began = commits.Metrics.Begin();
+        var (partition, local) = commits.Locate(function.Address.App, key);
+        if (run.IsAtomic && partition == run.Call.Home)
+        {
+            return GetLaterAsync(run.EnsureTransaction().GetAsync(local, into, ct), key, began);
+        }
+
+        ValueTask<KvRead> reading;
+        try
+        {
+            reading = TakeCarried(partition, local, into) is { } carried
+                ? new ValueTask<KvRead>(carried)
+                : commits.Engine.GetAsync(partition, local, ReadOptionsFor(partition), into, ct);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+
+        if (!reading.IsCompletedSuccessfully)
+        {
+            return GetLaterAsync(reading, key, began);
+        }
+
+        var read = reading.Result;
+        RecordRead(key, read, began);
+        return new ValueTask<KvRead>(read);
+    }
+
+    public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
+    {
+        var function = run.Function;
+        KeyPermissions.Demand(function.Capabilities.CheckScan(range.From.Span, range.To.Span));
+        run.Carried?.Drop();
+
+        var began = run.Commits.Metrics.Begin();
+        var scan = new QualifiedScan(run.Commits, run.Call.Home, range);
+        var isOfHome = scan.Partition == run.Call.Home;
+        var transaction = run.IsAtomic && isOfHome ? run.EnsureTransaction() : null;
+        KvPage page;
+        try
+        {
+            page = transaction is null
+                ? await run.Commits.Engine.ScanAsync(
+                    scan.Partition,
+                    scan.Range,
+                    ReadOptionsFor(scan.Partition),
+                    ct
+                )
+                : await transaction.ScanAsync(scan.Range, ct);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+
+        run.Traffic.RecordRead(page);
+        run.Commits.Metrics.RecordScan(function.Address.App, began, page);
+        page = scan.Qualify(page);
+        var permissions = run.Permissions;
+        var entries = page.Entries.Where(entry => permissions.MayRead(entry)).ToList();
+        return transaction?.Writes.Merge(entries, range, page.Next)
+            ?? new KvPage(entries, page.Next);
+    }
+
+    public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
+        IReadOnlyCollection<KvKey> keys,
+        CancellationToken ct
+    )
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        var function = run.Function;
+        if (run.IsAtomic)
+        {
+            // All reads of a transaction come from its snapshot.
+            var reads = this;
+            return await SnapshotReads.ReadEachAsync(
+                keys,
+                (key, into) => reads.GetAsync(key, into, ct)
+            );
+        }
+
+        var app = function.Address.App;
+        var commits = run.Commits;
+        var places = new List<(KvKey Key, PartitionId Partition, KvKey Local)>(keys.Count);
+        foreach (var key in keys)
+        {
+            run.Permissions.Demand(key.Span, KeyOperations.Get);
+            var (partition, local) = commits.Locate(app, key);
+            places.Add((key, partition, local));
+        }
+
+        run.Carried?.Drop();
+        var began = commits.Metrics.Begin();
+        try
+        {
+            var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
+            var found = new KvPage([.. entries.OfType<KvEntry>()], null);
+            commits.Metrics.RecordScan(app, began, found);
+            run.Traffic.RecordRead(found);
+            foreach (var entry in found.Entries)
+            {
+                run.Permissions.OwnKey.RecordRead(entry.Key.Span, entry.Number);
+            }
+
+            return entries;
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    private async ValueTask<KvRead> GetLaterAsync(ValueTask<KvRead> reading, KvKey key, long began)
+    {
+        try
+        {
+            var read = await reading;
+            RecordRead(key, read, began);
+            return read;
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    private void RecordRead(KvKey key, in KvRead read, long began)
+    {
+        run.Commits.Metrics.RecordGet(run.Call.Address.App, began, read.Length);
+
+        // Count the round trips that the function would need if it did not run on the key's owner.
+        // Reading the triggering key may cost no round trip: if the key's value is small, the owner
+        // sends the value with the event.
+        var travels = run.Call.Trigger == TriggerKind.KeySet && run.Permissions.OwnKey.Is(key.Span);
+        run.Traffic.RecordRead(read.Length, travels && read.Length <= CarriedValue.BytesMax);
+        run.Permissions.OwnKey.RecordRead(key.Span, read.Number);
+    }
+
+    /// <summary>
+    /// Returns the value of a key if that value was sent with the event, otherwise null. Used for
+    /// reads outside a transaction.
+    /// </summary>
+    private KvRead? TakeCarried(PartitionId partition, KvKey key, IBufferWriter<byte> into)
+    {
+        if (partition == run.Call.Home)
+        {
+            return run.Carried?.Take(key, into);
+        }
+
+        run.Carried?.Drop();
+        return null;
+    }
+
+    /// <summary>Options for reads outside of a transaction.</summary>
+    private ReadOptions ReadOptionsFor(PartitionId partition) =>
+        new() { IncludesUnconfirmed = run.IsEarly && partition == run.Call.Home };
+}

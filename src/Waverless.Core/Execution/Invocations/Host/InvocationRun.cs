@@ -1,0 +1,260 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>
+/// The state of one run of a function: its transaction, locks, trace and log. Each run has a new object,
+/// so no state can carry over to another caller.
+/// </summary>
+internal sealed class InvocationRun : IDisposable
+{
+    private readonly DeployedFunction _function;
+    private readonly FunctionCall _call;
+    private readonly Activity? _ambientActivity;
+    private HostTraffic _traffic;
+    private InvocationLog? _log;
+    private InvocationJob? _job;
+
+    public InvocationRun(
+        FunctionRunner runner,
+        DeployedFunction function,
+        in FunctionCall call,
+        Activity? activity
+    )
+    {
+        (Runner, _function, _call, Activity) = (runner, function, call, activity);
+        _ambientActivity = activity ?? Activity.Current;
+        var trace = activity is null
+            ? runner.History?.TraceOf(Call) ?? Call.Trace
+            : TraceRef.From(activity.Context);
+        Trace = trace with { Carried = Call.Carried };
+        IsAtomic = function.Commit == CommitMode.Atomic;
+        IsEarly = call.RunsEarly;
+        Locks = new HeldLocks(runner, IsAtomic);
+        if (call.Rerun is { } rerun)
+        {
+            Calls = rerun.Calls;
+            Calls?.Rewind();
+
+            // The previous run had a conflict, so the value may be out of date.
+            Carried?.Drop();
+        }
+    }
+
+    public FunctionRunner Runner { get; }
+
+    public CommitPipeline Commits => Runner.Commits;
+
+    /// <exception cref="ObjectDisposedException">The run has ended.</exception>
+    public DeployedFunction Function
+    {
+        get
+        {
+            ThrowIfEnded();
+            return _function;
+        }
+    }
+
+    public ref readonly FunctionCall Attempt => ref _call;
+
+    public Invocation Call => _call.Invocation;
+
+    /// <summary>Span of the run. Null if the run is not traced.</summary>
+    public Activity? Activity { get; }
+
+    public TraceRef Trace { get; }
+
+    public bool IsAtomic { get; }
+
+    /// <inheritdoc cref="FunctionCall.RunsEarly"/>
+    public bool IsEarly { get; }
+
+    public bool HasEnded { get; private set; }
+
+    public HeldLocks Locks { get; }
+
+    public KeyPermissions Permissions => field ??= new(_function, Call, Commits);
+
+    /// <summary>Null until an atomic function reads or writes.</summary>
+    public Transaction? Transaction { get; private set; }
+
+    /// <summary>Calls of other functions. Null until an atomic function makes one.</summary>
+    public CallLog? Calls { get; set; }
+
+    public ref HostTraffic Traffic => ref _traffic;
+
+    /// <summary>The log of the run. Thread-safe.</summary>
+    public InvocationLog Log =>
+        _log
+        ?? Publish(
+            ref _log,
+            new InvocationLog(
+                _function,
+                Call,
+                Commits.Catalog,
+                Runner.LoggerOf(Call.Address),
+                Runner.Time
+            )
+            {
+                StoresLines = StoresLines,
+                AmbientActivity = _ambientActivity,
+            }
+        );
+
+    /// <summary>Null if <see cref="Log"/> has not been used.</summary>
+    public InvocationLog? UsedLog => _log;
+
+    public bool StoresLines =>
+        Runner.History is not null && _function.Manifest.History == HistoryMode.Full;
+
+    /// <summary>The progress and status of the job that the function runs. Thread-safe.</summary>
+    public InvocationJob Job => _job ?? Publish(ref _job, new InvocationJob(this));
+
+    /// <summary>
+    /// The job that this invocation ends, or null if there is none. The job's status must be written
+    /// in the same commit that completes the event.
+    /// </summary>
+    public JobTag? EndedJob => Call.Window?.Succeeded(0) != false ? JobTag.Of(Call.Event) : null;
+
+    /// <summary>
+    /// Value of the triggering key. Null unless the key's owner sent the value with the event. The
+    /// value is discarded when the function accesses another key, takes a lock or calls a function,
+    /// because the value may then be stale.
+    /// </summary>
+    public CarriedValue? Carried => _call.Claim?.Value;
+
+    public long TicksSinceBegin => Runner.Time.GetTimestamp() - Call.StartTimestamp;
+
+    public long MicrosSinceBegin => (long)Runner.MicrosOf(TicksSinceBegin);
+
+    /// <summary>
+    /// Returns the transaction. Creates it at the first read or write, because some invocations do
+    /// not need one.
+    /// </summary>
+    public Transaction EnsureTransaction() =>
+        Transaction ??= new Transaction(Commits, _call, Function.Manifest.Isolation);
+
+    public CommitOrigin Origin() =>
+        new(Function, Call.Cascade, Trace)
+        {
+            AfterMicros = MicrosSinceBegin,
+            IsTransaction = IsAtomic,
+            Writer = Runner.History?.IdOf(Call),
+            Guard = Locks.IsEmpty ? null : Locks,
+        };
+
+    public void ThrowIfLockLost()
+    {
+        if (Locks.FindLost() is not null)
+        {
+            throw LockLost();
+        }
+    }
+
+    public InvocationRefusedException LockLost()
+    {
+        var key = Locks.FindLost()?.Name.Key.ToString();
+        return new InvocationRefusedException(
+            InvocationStatus.LockLost,
+            $"'{Call.Address}' lost {(key is null ? "a lock" : $"the lock of '{key}'")} before "
+                + "its commit; nothing was written."
+        );
+    }
+
+    /// <summary>
+    /// Throws if the invocation is a dry run. Called before an operation that cannot be undone.
+    /// </summary>
+    public void ThrowIfDryRun(string what)
+    {
+        if (Call.Replay?.Preview is not null)
+        {
+            throw CommitPreview.Forbidden(Call.Address, what);
+        }
+    }
+
+    /// <summary>
+    /// Waits until all data that the function may have read is durable. Must be called before the
+    /// function has an effect outside of its partition.
+    /// </summary>
+    public async ValueTask ConfirmAsync(CancellationToken ct)
+    {
+        if (!IsEarly || Commits.Engine is not IEarlyEvents early)
+        {
+            return;
+        }
+
+        try
+        {
+            await early.ConfirmAsync(Call.Home, revision: 0, ct);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    /// <summary>
+    /// Adds conditions that fail the commit if another run has already completed the events.
+    /// </summary>
+    public void AppendClaims(Commit commit)
+    {
+        if (_call is not { Lane: { } lane, Pending: { } pending })
+        {
+            _call.Claim?.AppendTo(commit);
+            return;
+        }
+
+        foreach (var item in Call.Window?.Pending ?? [pending])
+        {
+            if (item.MayHaveDuplicate)
+            {
+                commit.RequireEvent(lane.Utf8Function, item.State, item.Position);
+            }
+        }
+    }
+
+    public void ExpectLogs() => _function.Sampler.ExpectLogs();
+
+    public void ThrowIfEnded()
+    {
+        if (HasEnded)
+        {
+            throw Closed();
+        }
+    }
+
+    public void Dispose()
+    {
+        HasEnded = true;
+        Transaction?.Dispose();
+        Transaction = null;
+    }
+
+    private static ObjectDisposedException Closed() =>
+        new(
+            nameof(IInvocationHost),
+            "The invocation has ended, and its host can no longer be used."
+        );
+
+    private static T Publish<T>(ref T? slot, T created)
+        where T : class => Interlocked.CompareExchange(ref slot, created, null) ?? created;
+}

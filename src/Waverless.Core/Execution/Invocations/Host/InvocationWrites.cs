@@ -1,0 +1,231 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Commits the batches of an invocation, or adds them to its transaction.</summary>
+internal readonly struct InvocationWrites(InvocationRun run)
+{
+    public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        var function = run.Function;
+        var reachesOther = run.Permissions.Demand(batch.Commit);
+        var buffered = run.Transaction?.Writes.Messages.Count ?? 0;
+        OutgoingMessages.Validate(run.Commits.Catalog, function, batch, buffered);
+        if (run.IsAtomic)
+        {
+            return BufferAsync(run.EnsureTransaction(), batch, ct);
+        }
+
+        return run.IsEarly && MayLeaveHome(function, batch, reachesOther)
+            ? CommitConfirmedAsync(function, batch, reachesOther, ct)
+            : CommitNow(function, batch, reachesOther, ct);
+    }
+
+    /// <summary>
+    /// Waits until all data that the function may have read is durable, then commits a batch.
+    /// </summary>
+    private async ValueTask<CommitResult> CommitConfirmedAsync(
+        DeployedFunction function,
+        KvBatch batch,
+        bool reachesOther,
+        CancellationToken ct
+    )
+    {
+        await run.ConfirmAsync(ct);
+        return await CommitNow(function, batch, reachesOther, ct);
+    }
+
+    private ValueTask<CommitResult> CommitNow(
+        DeployedFunction function,
+        KvBatch batch,
+        bool reachesOther,
+        CancellationToken ct
+    )
+    {
+        run.Carried?.Drop();
+        var commit = run.Permissions.OwnKey.Guard(batch.Commit, isOneCommit: false);
+        run.ThrowIfLockLost();
+        var conditions = commit.ConditionCount;
+        var mark = commit.Mark();
+        var app = function.Address.App;
+        var local = commit;
+        if (
+            reachesOther
+            && SharedWrites.Localize(run.Commits, app, batch, commit, out local, out app)
+                is { } refused
+        )
+        {
+            return new ValueTask<CommitResult>(ProcessResult(refused, commit, conditions));
+        }
+
+        run.Traffic.RecordWrite(commit);
+        PartitionId? home = batch.Timers is { Count: > 0 } ? run.Call.Home : null;
+        ValueTask<CommitResult> committing;
+        try
+        {
+            var origin = run.Origin() with { Messages = batch.Messages, Timers = batch.Timers };
+            local.GuestThreads = run.Runner.Waiter.CurrentPool;
+            committing = MayContinueEarly(function, batch, reachesOther)
+                ? CommitEarly(app, home, local, origin, ct)
+                : run.Commits.CommitAsync(app, home, local, origin, ct);
+        }
+        catch (StorageException failure)
+        {
+            commit.ResetTo(mark);
+            throw CommitFailures.ToException(failure);
+        }
+
+        if (!committing.IsCompletedSuccessfully)
+        {
+            return CommitLaterAsync(committing, commit, mark, conditions);
+        }
+
+        commit.ResetTo(mark);
+        return new ValueTask<CommitResult>(ProcessResult(committing.Result, commit, conditions));
+    }
+
+    /// <summary>Returns whether the function may continue before its commit is durable.</summary>
+    /// <remarks>
+    /// A commit that is not durable can still be lost, and the triggering event then runs again.
+    /// Continuing is therefore safe only if the function's later effects would be lost too.
+    /// </remarks>
+    private bool MayContinueEarly(DeployedFunction function, KvBatch batch, bool reachesOther) =>
+        run.IsEarly
+        && run.Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
+        && !MayLeaveHome(function, batch, reachesOther);
+
+    private ValueTask<CommitResult> CommitEarly(
+        string app,
+        PartitionId? home,
+        Commit commit,
+        in CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        // Copy the commit, because the function can modify its batch while the commit is being written.
+        var early = new EarlyResult();
+        var copy = new Commit { Early = early, Ownership = run.Attempt.Lane!.Inbox.Ownership };
+        copy.Append(commit);
+        return early.WaitAsync(run.Commits.CommitAsync(app, home, copy, origin, ct));
+    }
+
+    private async ValueTask<CommitResult> CommitLaterAsync(
+        ValueTask<CommitResult> committing,
+        Commit commit,
+        CommitMark mark,
+        int conditions
+    )
+    {
+        CommitResult result;
+        try
+        {
+            result = await committing;
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+        finally
+        {
+            commit.ResetTo(mark);
+        }
+
+        return ProcessResult(result, commit, conditions);
+    }
+
+    private async ValueTask<CommitResult> BufferAsync(
+        Transaction transaction,
+        KvBatch batch,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            var (failed, writes) = await transaction.EvaluateAsync(batch.Commit, ct);
+            if (failed >= 0)
+            {
+                return CommitResult.ConditionFailed(failed);
+            }
+
+            var guarded = run.Permissions.OwnKey.Guard(writes, isOneCommit: true);
+            return Buffer(transaction, guarded, batch);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    private CommitResult Buffer(Transaction transaction, Commit writes, KvBatch batch)
+    {
+        var mark = writes.Mark();
+        try
+        {
+            if (
+                run.Commits.AddTimers(run.Function.Address.App, batch.Timers, writes) is { } refused
+            )
+            {
+                return ProcessResult(refused, writes, conditions: 0);
+            }
+
+            transaction.Writes.Add(writes, batch.Messages);
+            return CommitResult.Committed(default);
+        }
+        finally
+        {
+            // Restore the batch, because the caller may commit it again.
+            writes.ResetTo(mark);
+        }
+    }
+
+    private CommitResult ProcessResult(in CommitResult result, Commit commit, int conditions)
+    {
+        if (result.IsCommitted)
+        {
+            run.Permissions.OwnKey.RecordCommit(commit, result.Revision.Number);
+        }
+        else if (result.Status == CommitStatus.ConditionFailed)
+        {
+            if (result.FailedCondition >= conditions)
+            {
+                throw run.LockLost();
+            }
+        }
+        else
+        {
+            throw new InvocationRefusedException(
+                CommitFailures.StatusOf(result),
+                result.Reason ?? "The result of the commit is unknown; it may have taken effect."
+            );
+        }
+
+        return result;
+    }
+
+    /// <summary>
+    /// Returns whether a batch written outside a transaction can affect a partition other than the
+    /// one in which the function runs.
+    /// </summary>
+    private static bool MayLeaveHome(DeployedFunction function, KvBatch batch, bool reachesOther) =>
+        reachesOther || batch.Messages is { Count: > 0 } || function.App.Manifest.Partitions > 1;
+}

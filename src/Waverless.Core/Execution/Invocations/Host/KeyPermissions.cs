@@ -1,0 +1,103 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Checks the keys that an invocation uses against the manifest of its function.</summary>
+internal sealed class KeyPermissions(
+    DeployedFunction function,
+    Invocation call,
+    CommitPipeline commits
+)
+{
+    private TriggerKey _ownKey = new(call.Event, call.EventId);
+
+    // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
+    private int _currentEvent = EventWindow.AllEvents;
+
+    /// <summary>The key that triggered the function, which needs no permission.</summary>
+    public ref TriggerKey OwnKey => ref _ownKey;
+
+    public bool MayRead(in KvEntry entry) =>
+        function.Capabilities.Check(entry.Key.Span, KeyOperations.Get, _ownKey.Key.Span).Allowed;
+
+    /// <summary>
+    /// Throws if the manifest does not allow an operation. Returns whether the commit contains keys
+    /// of another app.
+    /// </summary>
+    public bool Demand(Commit commit)
+    {
+        var reachesOther = false;
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            // A workflow deletes the timeouts of its own waits.
+            if (
+                operation.Area == KeyArea.System
+                || (operation.Tag == CommitTag.Complete && function.Manifest.IsWorkflow)
+            )
+            {
+                continue;
+            }
+
+            var needed = operation.Tag switch
+            {
+                CommitTag.Put or CommitTag.PutFor or CommitTag.PutUntil => KeyOperations.Set,
+                CommitTag.Delete or CommitTag.DeleteIfRevision => KeyOperations.Delete,
+                _ => KeyOperations.Get,
+            };
+            Demand(operation.Key, needed);
+            if (!SharedWrites.IsOtherAppKey(operation.Key))
+            {
+                continue;
+            }
+
+            reachesOther = true;
+            if (function.Commit == CommitMode.Atomic)
+            {
+                var why = SharedWrites.RejectionReason(commits, call, operation.Key);
+                Demand(CapabilityCheck.Denied(why));
+            }
+        }
+
+        return reachesOther;
+    }
+
+    public void Demand(ReadOnlySpan<byte> key, KeyOperations operation)
+    {
+        if (call.Window is { } window && window.Current != _currentEvent)
+        {
+            _currentEvent = window.Current;
+            var begun = window.Pending[_currentEvent];
+            _ownKey = new TriggerKey(begun.Record, begun.Id);
+        }
+
+        Demand(function.Capabilities.Check(key, operation, _ownKey.Key.Span));
+    }
+
+    public static void Demand(in CapabilityCheck check)
+    {
+        if (!check.Allowed)
+        {
+            throw new InvocationRefusedException(InvocationStatus.PermissionDenied, check.Denial);
+        }
+    }
+}

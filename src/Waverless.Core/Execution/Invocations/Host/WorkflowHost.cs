@@ -1,0 +1,102 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Characters;
+using Waverless.Transactions;
+
+namespace Waverless.Invocations;
+
+/// <summary>Gives a turn of a workflow access to the node.</summary>
+internal sealed class WorkflowHost(InvocationRun run) : IWorkflowHost
+{
+    public CatalogSnapshot Catalog => run.Commits.Catalog;
+
+    public TimeProvider Time => run.Runner.Time;
+
+    public RetryPolicy Retries => run.Runner.Retries;
+
+    public JobRecords Records => run.Commits.Jobs;
+
+    public IStorageEngine Engine => run.Commits.Engine;
+
+    public ulong EventRevision =>
+        run.Attempt.Pending?.Position.Revision ?? run.Attempt.Claim?.Position.Revision ?? 0;
+
+    public (FunctionLane Lane, PendingEvent Event)? Source =>
+        !run.HasEnded && run.Attempt is { Lane: { } lane, Pending: { } pending }
+            ? (lane, pending)
+            : null;
+
+    public WorkflowReports Reports => run.Runner.Listeners.Workflows;
+
+    public void OnCommitted(Action action) => run.EnsureTransaction().Committed += action;
+
+    public void DemandAccess(KvBatch batch)
+    {
+        var function = run.Function;
+        run.Permissions.Demand(batch.Commit);
+        OutgoingMessages.Validate(run.Commits.Catalog, function, batch, before: 0);
+        run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
+    }
+
+    public async ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction)
+    {
+        run.ThrowIfDryRun("records a step");
+        var function = run.Function;
+        var commit = batch.Commit;
+        commit.Ownership = run.Attempt.Lane?.Inbox.Ownership;
+        commit.Transaction = transaction;
+        commit.MayBlock = Thread.CurrentThread.IsThreadPoolThread;
+        run.AppendClaims(commit);
+        CommitResult result;
+        try
+        {
+            result = await run.Commits.CommitAsync(
+                function.Address.App,
+                run.Call.Home,
+                commit,
+                run.Origin() with
+                {
+                    Messages = batch.Messages,
+                },
+                CancellationToken.None
+            );
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+
+        if (!result.IsCommitted)
+        {
+            throw new InvocationRefusedException(
+                result.Status == CommitStatus.ConditionFailed
+                    ? InvocationStatus.Unavailable
+                    : CommitFailures.StatusOf(result),
+                transaction?.Failure?.Reason
+                    ?? result.Reason
+                    ?? $"The progress of '{run.Call.Address}' could not be recorded."
+            );
+        }
+    }
+
+    public InvocationRefusedException ToException(StorageException failure) =>
+        CommitFailures.ToException(failure);
+
+    public void MaskLines(Func<InvocationSecrets> secretsOf) => run.UsedLog?.MaskLines(secretsOf);
+}

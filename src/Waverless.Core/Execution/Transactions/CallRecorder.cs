@@ -1,0 +1,139 @@
+using System.Buffers;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Transactions;
+
+/// <summary>
+/// Calls other functions on behalf of an atomic function and records the results. If the atomic
+/// function runs again, it gets the recorded results instead of repeating the calls.
+/// </summary>
+internal sealed class CallRecorder(FunctionRunner runner, Invocation caller, CallLog log)
+{
+    /// <summary>
+    /// Returns the recorded result of a call. If there is none, makes the call and records its
+    /// result.
+    /// </summary>
+    /// <exception cref="InvocationRefusedException">
+    /// An earlier run made a different call, or the result could not be recorded.
+    /// </exception>
+    public async ValueTask<InvocationResult> CallAsync(
+        FunctionAddress callee,
+        Payload payload,
+        string? idempotencyKey,
+        TraceRef trace,
+        Turn? turn,
+        CancellationToken ct
+    )
+    {
+        var ordinal = log.Next();
+        using var lease = runner.Budget.Open(payload);
+        var read = await PayloadReader.ReadAsync(payload, BodyMaxOf(callee), lease, ct);
+        if (read.Rejection is { } refusal)
+        {
+            return refusal;
+        }
+
+        var hash = CallLog.HashOf(callee, read.Payload);
+        if ((log.Find(ordinal) ?? await ReadStoredAsync(ordinal, ct)) is { } known)
+        {
+            log.EnsureMatches(ordinal, callee, hash, known);
+            log.Record(ordinal, known);
+            if (known.Result is { } answer)
+            {
+                return answer;
+            }
+        }
+
+        // Let other atomic functions commit to the partition during the call. Otherwise a called
+        // function that is atomic could not commit.
+        turn?.Dispose();
+        var slot = log.IsDurable ? SlotOf(ordinal, hash) : null;
+        var result = await runner.Calls.CallAsync(
+            Caller.Of(caller),
+            callee,
+            read.Payload,
+            idempotencyKey,
+            trace,
+            slot,
+            ct
+        );
+        if (result.IsCompleted)
+        {
+            await RecordAsync(ordinal, hash, slot, result);
+        }
+
+        return result;
+    }
+
+    private ResultSlot SlotOf(int ordinal, byte[] hash)
+    {
+        var deadline = runner.Time.GetUtcNow().AddHours(TransactionLimits.ResultRetentionHours);
+        var deadlineMs = deadline.ToUnixTimeMilliseconds();
+        return new ResultSlot(caller.Home, log.KeyOf(ordinal), hash, deadlineMs);
+    }
+
+    private async ValueTask<RecordedCall?> ReadStoredAsync(int ordinal, CancellationToken ct)
+    {
+        if (!log.IsDurable)
+        {
+            return null;
+        }
+
+        var into = new ArrayBufferWriter<byte>();
+        var key = new KvKey(log.KeyOf(ordinal));
+        var read = await runner.Commits.Engine.GetAsync(
+            caller.Home,
+            key,
+            ReadOptions.System,
+            into,
+            ct
+        );
+        return read.Found && RecordedCall.Decode(into.WrittenSpan) is { } call
+            ? call with
+            {
+                DeadlineMs = read.DeadlineMs,
+            }
+            : null;
+    }
+
+    private async ValueTask RecordAsync(
+        int ordinal,
+        byte[] hash,
+        ResultSlot? slot,
+        InvocationResult result
+    )
+    {
+        var call = RecordedCall.Of(hash, result) with { DeadlineMs = slot?.DeadlineMs ?? 0 };
+        log.Record(ordinal, call);
+        if (slot is null or { IsRecorded: true })
+        {
+            return;
+        }
+
+        var commit = new Commit();
+        slot.AppendTo(commit, result);
+        var committed = await runner.Commits.CommitAsync(
+            caller.Home.App,
+            caller.Home,
+            commit,
+            default,
+            CancellationToken.None
+        );
+        if (!committed.IsCommitted)
+        {
+            throw new InvocationRefusedException(
+                CommitFailures.StatusOf(committed),
+                $"The result of a call by '{caller.Address}' could not be recorded: "
+                    + (committed.Reason ?? "the store did not respond.")
+            );
+        }
+    }
+
+    private long BodyMaxOf(FunctionAddress callee) =>
+        runner.Commits.Catalog.TryFind(callee.App, callee.Function, out var function)
+            ? function.Manifest.Limits.Body
+            : FunctionLimits.BodyDefault;
+}

@@ -1,0 +1,273 @@
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Locks;
+
+namespace Waverless.Transactions;
+
+/// <summary>
+/// The locks held by one invocation. A commit of the invocation fails if one of the locks has been
+/// lost. The number of locks is limited. All remaining locks are released when the invocation ends.
+/// </summary>
+internal sealed class HeldLocks(FunctionRunner runner, bool isAtomic) : ICommitGuard
+{
+    private const int LocksMax = 64;
+
+    // Protects the fields below. They can be accessed concurrently, because a function that runs past
+    // its deadline may still be waiting for a lock when its invocation ends.
+    private readonly Lock _lock = new();
+
+    // Created with the first lock, because most invocations use none.
+    private Dictionary<int, LockHolder>? _held;
+
+    // Locks that an atomic function has unlocked. They stay held until its writes are committed.
+    private List<LockHolder>? _unlocked;
+    private int _lastId;
+    private bool _ended;
+
+    public bool IsEmpty => Count == 0;
+
+    private int Count => (_held?.Count ?? 0) + (_unlocked?.Count ?? 0);
+
+    public ValueTask<LockGrant> AcquireAsync(
+        LockName name,
+        LockMode mode,
+        in FunctionCall call,
+        CancellationToken ct
+    )
+    {
+        lock (_lock)
+        {
+            if (Count >= LocksMax)
+            {
+                throw new InvocationRefusedException(
+                    InvocationStatus.TooLarge,
+                    $"The invocation already holds {LocksMax} locks, which is the maximum."
+                );
+            }
+        }
+
+        if (Reacquire(name, mode) is { } again)
+        {
+            return new ValueTask<LockGrant>(Register(again));
+        }
+
+        var holder = runner.Locks.Request(name, mode);
+        holder.Owner = call.Invocation;
+        return holder.Granted.IsCompletedSuccessfully
+            ? RecordAsync(holder)
+            : WaitAsync(holder, call.Invocation, call.Rerun?.Turn, ct);
+    }
+
+    public bool Release(int lockId)
+    {
+        LockHolder? holder;
+        lock (_lock)
+        {
+            if (_held is null || !_held.Remove(lockId, out holder))
+            {
+                return false;
+            }
+
+            if (isAtomic)
+            {
+                (_unlocked ??= []).Add(holder);
+                return true;
+            }
+        }
+
+        runner.Locks.Release(holder);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public void AppendTo(Commit commit, PartitionId partition)
+    {
+        foreach (var holder in Holders())
+        {
+            if (holder.Name.Partition == partition)
+            {
+                commit.RequirePresent(holder.Record, KeyArea.System);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns a lock that was lost, for example because its lease expired. Null if all locks are still held.
+    /// </summary>
+    public LockHolder? FindLost() =>
+        IsEmpty ? null : Array.Find(Holders(), static holder => holder.IsLost);
+
+    /// <summary>
+    /// Makes the invocation's last commit release the locks in the given partition by deleting
+    /// their records.
+    /// </summary>
+    public void AppendReleases(Commit commit, PartitionId partition)
+    {
+        foreach (var holder in Holders())
+        {
+            if (holder.Name.Partition == partition)
+            {
+                commit.Delete(holder.Record, KeyArea.System);
+            }
+        }
+    }
+
+    /// <summary>Releases all locks and cancels pending requests when the invocation ends.</summary>
+    /// <param name="removedIn">
+    /// Partition in which the last commit has already deleted the lock records. Null if there is
+    /// none.
+    /// </param>
+    public void ReleaseAll(PartitionId? removedIn = null)
+    {
+        LockHolder[] held;
+        lock (_lock)
+        {
+            _ended = true;
+            if (IsEmpty)
+            {
+                return;
+            }
+
+            held = Holders();
+            _held?.Clear();
+            _unlocked?.Clear();
+        }
+
+        foreach (var holder in held)
+        {
+            runner.Locks.Release(holder, holder.Name.Partition == removedIn);
+        }
+    }
+
+    private LockHolder[] Holders()
+    {
+        lock (_lock)
+        {
+            if (IsEmpty)
+            {
+                return [];
+            }
+
+            IEnumerable<LockHolder> held = _held is null ? [] : _held.Values;
+            return [.. held, .. _unlocked ?? []];
+        }
+    }
+
+    /// <summary>
+    /// Takes back a lock that the function has unlocked but that is not released yet. Returns null if
+    /// there is no such lock.
+    /// </summary>
+    /// <remarks>
+    /// When an atomic function unlocks a key, the release is deferred until the commit. A read lock
+    /// cannot become a write lock: in that case, this method releases the read lock and returns null.
+    /// </remarks>
+    private LockHolder? Reacquire(LockName name, LockMode mode)
+    {
+        LockHolder? holder;
+        lock (_lock)
+        {
+            var at = _unlocked?.FindIndex(holder => holder.Name == name) ?? -1;
+            if (_unlocked is null || at < 0)
+            {
+                return null;
+            }
+
+            holder = _unlocked[at];
+            _unlocked.RemoveAt(at);
+            if (holder.Mode == mode || holder.Mode == LockMode.Write)
+            {
+                return holder;
+            }
+        }
+
+        runner.Locks.Release(holder);
+        return null;
+    }
+
+    private async ValueTask<LockGrant> WaitAsync(
+        LockHolder holder,
+        Invocation waiter,
+        Turn? turn,
+        CancellationToken ct
+    )
+    {
+        // Let other atomic functions commit to the partition during the wait. The lock's holder may
+        // need to commit before it releases the lock.
+        turn?.Dispose();
+        using var bound = WaitCancellation.Of(waiter.Deadline, runner.Time, ct);
+        var blocked = new BlockedByLock(waiter, bound, holder, runner.Locks);
+        runner.Locks.Deadlocks.Begin(blocked);
+        var isGranted = false;
+        try
+        {
+            await runner.Locks.WaitAsync(holder, bound.Token);
+            isGranted = true;
+        }
+        catch (OperationCanceledException)
+        {
+            if (blocked.Deadlock is { } deadlock)
+            {
+                throw new InvocationRefusedException(InvocationStatus.Deadlock, deadlock);
+            }
+
+            ct.ThrowIfCancellationRequested();
+            var by = runner.Locks.HeldBy(holder.Name) ?? holder.HeldBy;
+            throw new InvocationRefusedException(
+                InvocationStatus.TimedOut,
+                $"The lock on '{holder.Name.Key}' was not available before the deadline"
+                    + (by is null ? "." : $": '{by}' holds it.")
+            );
+        }
+        finally
+        {
+            runner.Locks.Deadlocks.End(blocked, isGranted);
+        }
+
+        return await RecordAsync(holder);
+    }
+
+    private async ValueTask<LockGrant> RecordAsync(LockHolder holder)
+    {
+        await runner.Locks.RecordAsync(holder);
+        return Register(holder);
+    }
+
+    private LockGrant Register(LockHolder holder)
+    {
+        lock (_lock)
+        {
+            if (!_ended)
+            {
+                (_held ??= []).Add(++_lastId, holder);
+                return new LockGrant(_lastId, holder.Token);
+            }
+        }
+
+        runner.Locks.Release(holder);
+        throw new InvocationRefusedException(
+            InvocationStatus.Cancelled,
+            $"The lock on '{holder.Name.Key}' became available only after the invocation had ended."
+        );
+    }
+}
+
+/// <summary>An invocation that waits for a lock.</summary>
+internal sealed class BlockedByLock(
+    Invocation waiter,
+    WaitCancellation bound,
+    LockHolder holder,
+    LockLeases locks
+) : BlockedInvocation(waiter, bound)
+{
+    public override bool IsGranted => holder.Granted.IsCompletedSuccessfully;
+
+    public override Invocation? FindBlocker(BlockedSet blocked) =>
+        locks.FindBlocker(holder, blocked.Contains);
+
+    public override string Describe()
+    {
+        var who = locks.HeldBy(holder.Name) ?? holder.HeldBy;
+        return $"'{Waiter.Address}' waits for the lock on '{holder.Name.Key}'"
+            + (who is null ? "" : $", which '{who}' holds");
+    }
+}

@@ -1,0 +1,126 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using Waverless.Apps;
+using Waverless.Invocations;
+
+namespace Waverless.History;
+
+/// <summary>
+/// Holds the values of the sensitive fields in an invocation's input, and masks these values in
+/// strings that the function has written.
+/// </summary>
+internal sealed class InvocationSecrets
+{
+    /// <summary>
+    /// Minimum length in characters of a value that is masked. Shorter values would match unrelated text.
+    /// </summary>
+    private const int LengthMin = 4;
+
+    /// <summary>
+    /// Maximum number of values that are searched for. With more values, each string is masked as a whole.
+    /// </summary>
+    internal const int ValuesMax = 1024;
+
+    // Null if there are too many values.
+    private readonly List<string>? _values;
+
+    public InvocationSecrets(IEnumerable<string> values)
+    {
+        var distinct = values
+            .Where(static value => value.Length >= LengthMin)
+            .Distinct(StringComparer.Ordinal)
+            .Take(ValuesMax + 1)
+            .ToList();
+        _values =
+            distinct.Count > ValuesMax
+                ? null
+                :
+                [
+                    .. distinct
+                        .SelectMany(SpellingsOf)
+                        .Distinct(StringComparer.Ordinal)
+                        .OrderByDescending(static value => value.Length),
+                ];
+    }
+
+    /// <summary>The function's sensitive fields at the time when the values were collected.</summary>
+    public SensitiveFields? Fields { get; private init; }
+
+    /// <summary>
+    /// Returns the sensitive values of an invocation. Null if its input has no sensitive fields.
+    /// </summary>
+    /// <param name="call">The invocation.</param>
+    /// <param name="catalog">Deployed functions. Null if they are unknown.</param>
+    /// <param name="buffered">The payload, if the function has read it from a stream.</param>
+    public static InvocationSecrets? Of(
+        Invocation call,
+        CatalogSnapshot? catalog,
+        Payload? buffered
+    )
+    {
+        var own = call.App?.Functions.GetValueOrDefault(call.Address.Function)?.Sensitive;
+        if (SensitiveInput.FieldsOf(own, call.Event, catalog) is not { } fields)
+        {
+            return null;
+        }
+
+        var found = new List<string>();
+
+        // The payload of a key event is the key, which is never secret.
+        var payload = call.Trigger.IsKeyTrigger()
+            ? default
+            : buffered ?? RequestInput.PayloadOf(call);
+        SensitiveInput.Collect(fields, call, payload, catalog, found);
+        return new InvocationSecrets(found) { Fields = own };
+    }
+
+    /// <summary>Masks the sensitive values in a string.</summary>
+    public string Mask(string text) =>
+        _values?.Aggregate(
+            text,
+            static (text, value) =>
+                text.Replace(value, SensitiveFields.Mask, StringComparison.OrdinalIgnoreCase)
+        )
+        ?? SensitiveFields.Mask;
+
+    /// <summary>
+    /// Masks the sensitive values in a UTF-8 text, such as a response that repeats its input.
+    /// </summary>
+    public ReadOnlyMemory<byte> Mask(ReadOnlyMemory<byte> utf8)
+    {
+        var text = Encoding.UTF8.GetString(utf8.Span);
+        var masked = Mask(text);
+        return utf8.IsEmpty || masked == text ? utf8 : Encoding.UTF8.GetBytes(masked);
+    }
+
+    /// <summary>
+    /// Returns an exception that is safe to log: its text is that of the given exception, with the
+    /// sensitive values masked.
+    /// </summary>
+    public Exception Mask(Exception exception)
+    {
+        var text = exception.ToString();
+        var masked = Mask(text);
+        return masked == text ? exception : new MaskedException(masked);
+    }
+
+    /// <summary>Returns a value as it appears in text, in JSON and in a URL.</summary>
+    private static string[] SpellingsOf(string value) =>
+        value.Length > JsonMask.BytesMax
+            ? [value]
+            :
+            [
+                value,
+                JavaScriptEncoder.Default.Encode(value),
+                JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(value),
+                Uri.EscapeDataString(value),
+            ];
+
+    /// <summary>
+    /// Replaces an exception in the log. Contains that exception's text without sensitive values.
+    /// </summary>
+    private sealed class MaskedException(string text) : Exception(text)
+    {
+        public override string ToString() => Message;
+    }
+}

@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Kv;
+
+namespace Waverless.Jobs;
+
+/// <summary>Sends the results of functions to the workflows that called them.</summary>
+internal static class Replies
+{
+    /// <summary>Adds a message with a call's result to the commit that ends the call.</summary>
+    /// <param name="caller">The waiting workflow.</param>
+    /// <param name="commit">Commit that ends the call.</param>
+    /// <param name="from">Partition of the commit.</param>
+    /// <param name="hasSucceeded">Whether the function succeeded.</param>
+    /// <param name="type">
+    /// Media type, status and headers of the response, or the stack trace of the error. Null if there
+    /// are none.
+    /// </param>
+    /// <param name="result">Response of the function, or the error as text.</param>
+    /// <param name="cause">Event that triggered the function.</param>
+    /// <param name="nowMs">Current time in Unix milliseconds.</param>
+    public static void Reply(
+        this ReplyAddress caller,
+        Commit commit,
+        PartitionId from,
+        bool hasSucceeded,
+        string? type,
+        ReadOnlyMemory<byte> result,
+        EventRecord cause,
+        long nowMs
+    )
+    {
+        var kind = hasSucceeded ? WorkflowInputKind.Result : WorkflowInputKind.Failure;
+        var record = new EventRecord
+        {
+            Kind = EventKind.Message,
+            Key = new WorkflowInput(kind, caller.Step, Type: type).Encode(),
+            Payload = result,
+            OrderingKey = Encoding.UTF8.GetBytes(caller.Id),
+            // A call and its reply do not increase the cascade depth, so that a workflow can make any
+            // number of calls.
+            Cascade = cause.Cascade with
+            {
+                Depth = Math.Max(0, cause.Cascade.Depth - 1),
+            },
+            Trace = cause.Trace,
+            CreatedMs = nowMs,
+        };
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            caller.Home == from ? null : caller.Home,
+            Encoding.UTF8.GetBytes(caller.Workflow.Function),
+            EventState.Ready,
+            dueMs: 0,
+            EventPosition.NormalPriority,
+            record
+        );
+    }
+}

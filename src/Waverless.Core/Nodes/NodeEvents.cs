@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Loads;
+using Waverless.Scheduling.Warming;
+using Waverless.Timers;
+using Waverless.Transactions;
+using Waverless.Workflows;
+
+namespace Waverless.Nodes;
+
+/// <summary>The components of a node that queue events and keep dead letters.</summary>
+internal sealed class NodeEvents
+{
+    public NodeEvents(NodeFoundation node)
+    {
+        var parts = node.Parts;
+        var (engine, settings) = (parts.Engine, parts.Settings);
+        var logger = parts.Loggers.CreateLogger("Waverless.Events");
+        Jobs = new JobRecords(parts.Random, parts.Time, settings.JobRetention);
+        Retries = new RetryPolicy(
+            settings.AttemptsMax,
+            settings.FirstRetryDelay,
+            settings.MaxRetryDelay,
+            new Random(parts.Random.Next())
+        );
+        Parts = new EventParts
+        {
+            Engine = engine,
+            Catalog = node.Catalog,
+            Records = new EventRecords(
+                engine,
+                node.Catalog,
+                node.Tasks,
+                logger,
+                mayHaveRun: node.Connection is not null
+            ),
+            Backlog = node.Backlog,
+            Cascades = node.Cascades,
+            Time = parts.Time,
+            Tasks = node.Tasks,
+            Activity = parts.Activity,
+            Committed = parts.Observer is { } observer ? observer.Committed : null,
+            Switch = new LaneSwitch(node.Tasks),
+            Due = new DueQueue(parts.Time),
+            Parked = new ParkedEvents(settings.Events.ParkedMax),
+            Bounds = settings.Events,
+            Deferred = settings.Deferred,
+            DeadLetters = settings.DeadLetters,
+            Metrics = new EventMetrics(parts.Meters, parts.Labels),
+            AddJobStatus = Jobs.EnqueuedOnce,
+            Logger = logger,
+            Remote = node.Connection?.RemoteFunctions,
+            Awaited = new AwaitedFunctions(settings.MissingFunctionTimeout, parts.Time, logger),
+            IsLocal = node.IsLocal,
+            Stopping = node.Stopping,
+        };
+        Queues = new EventQueues(Parts, new DeadLetterKeeper(Parts));
+        Handover = new PartitionHandover(Parts, Queues);
+        DeadLetters = new DeadLetters(Parts, Queues.Keeper, node.Readiness);
+    }
+
+    public JobRecords Jobs { get; }
+
+    public RetryPolicy Retries { get; }
+
+    public EventParts Parts { get; }
+
+    public EventQueues Queues { get; }
+
+    public PartitionHandover Handover { get; }
+
+    public IDeadLetters DeadLetters { get; }
+}

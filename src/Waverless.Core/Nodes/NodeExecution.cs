@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Loads;
+using Waverless.Scheduling.Warming;
+using Waverless.Timers;
+using Waverless.Transactions;
+using Waverless.Workflows;
+
+namespace Waverless.Nodes;
+
+/// <summary>The components of a node that run functions.</summary>
+internal sealed class NodeExecution
+{
+    /// <param name="node">Common components.</param>
+    /// <param name="events">Queues of the events to run.</param>
+    /// <param name="writes">Commits the writes of functions.</param>
+    /// <param name="mayArrive">Returns whether the cluster may still deploy an app on this node.</param>
+    public NodeExecution(
+        NodeFoundation node,
+        NodeEvents events,
+        NodeWrites writes,
+        Func<string, bool> mayArrive
+    )
+    {
+        var (parts, router) = (node.Parts, node.Connection?.Router);
+        Finder = new FunctionFinder(node.Catalog);
+        Runner = new FunctionRunner(
+            writes.Commits,
+            writes.Locks,
+            parts.Time,
+            parts.Threads,
+            Finder,
+            router
+        )
+        {
+            Blobs = writes.Blobs,
+            Jobs = writes.Jobs,
+            Retries = events.Retries,
+            Transactions = new TransactionMetrics(parts.Meters, parts.Labels),
+            Listeners = CreateListeners(node),
+            Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters),
+            Loggers = parts.Loggers,
+            DelayClock = parts.DelayClock ?? parts.Time,
+            Stopping = node.Stopping,
+        };
+        Runner.Transactions.Observe(writes.Locks, Runner.Turns);
+        var admission = new CallAdmission(Runner, node.Backlog, node.Cascades);
+        Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
+        {
+            Activity = parts.Activity,
+        };
+        var settlement = new EventSettlement(
+            events.Parts,
+            events.Queues.Keeper,
+            events.Retries,
+            events.Jobs
+        );
+        var runner = new EventRunner(
+            events.Parts,
+            Runner,
+            settlement,
+            node.Connection?.Placer,
+            mayArrive
+        );
+        Dispatcher = new LaneDispatcher(events.Parts, runner, parts.Threads);
+    }
+
+    public FunctionFinder Finder { get; }
+
+    public FunctionRunner Runner { get; }
+
+    public FunctionInvoker Invoker { get; }
+
+    public LaneDispatcher Dispatcher { get; }
+
+    private static InvocationListeners CreateListeners(NodeFoundation node)
+    {
+        var parts = node.Parts;
+        var metrics = new InvocationMetrics(parts.Meters, parts.Time, parts.Labels);
+        metrics.Observe(node.Catalog);
+        HistoryRecorder? recorder = null;
+        InvocationHistory? history = null;
+        if (parts.History is { } store)
+        {
+            var queue = new HistoryQueue(
+                store,
+                parts.Scheduler,
+                new HistoryMetrics(parts.Meters, store)
+            )
+            {
+                Health = node.Health,
+            };
+            recorder = new HistoryRecorder(
+                queue,
+                node.Catalog,
+                parts.Settings.NodeId,
+                parts.Time,
+                node.BootId
+            );
+            history = new InvocationHistory(store, queue);
+        }
+
+        return new InvocationListeners(node.Warming, metrics, node.Spans, parts.Observer)
+        {
+            Runs = new RunStatistics(parts.Time)
+            {
+                Process = parts.ProcessLoad is { } measure
+                    ? () => measure() with { Backlog = node.Backlog.All.Sum(app => app.Count) }
+                    : null,
+            },
+            Workflows = new(parts.Meters, parts.Labels, parts.Loggers),
+            Recorder = recorder,
+            History = history,
+        };
+    }
+}

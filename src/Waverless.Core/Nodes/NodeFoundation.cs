@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Loads;
+using Waverless.Scheduling.Warming;
+using Waverless.Timers;
+using Waverless.Transactions;
+using Waverless.Workflows;
+
+namespace Waverless.Nodes;
+
+/// <summary>The components that all other parts of a node use, and its connection to the cluster.</summary>
+internal sealed class NodeFoundation
+{
+    public NodeFoundation(NodeParts local, CancellationToken stopping)
+    {
+        var (settings, delays) = (local.Settings, local.DelayClock ?? local.Time);
+        (LocalEngine, Stopping) = (local.Engine, stopping);
+        Readiness = new NodeReadiness { Open = local.OpenOnDemand };
+        var bootId = BootId = (ulong)local.Random.NextInt64(1, long.MaxValue);
+        Backlog = new Backlog(settings.BacklogSoftMax, settings.BacklogHardMax);
+        Health =
+            local.Health
+            ?? new BackgroundHealth(delays, local.Loggers.CreateLogger("Waverless.Events"));
+        BackgroundMetrics.Observe(local.Meters, Health);
+        Warming = new AppWarming(
+            Catalog,
+            new LoadGauge(Catalog, Backlog, local.Threads) { Usage = local.Usage },
+            new WarmMetrics(local.Meters, local.Labels),
+            local.Time,
+            local.Scheduler,
+            Health,
+            local.Loggers.CreateLogger("Waverless.Scheduling")
+        );
+        Spans = new InvocationSpans(settings.NodeId);
+        Tasks = new BackgroundTasks(local.Time, local.Scheduler, Health, delays, local.Activity);
+        var connection = Connection = local.Cluster?.Connect(
+            local,
+            Catalog,
+            bootId,
+            Warming,
+            Spans,
+            Tasks
+        );
+        Parts = local with { Engine = connection?.Engine ?? local.Engine };
+        Cascades = new CascadeRegistry(settings.NodeId, bootId, local.Time, connection?.Cascades);
+    }
+
+    /// <summary>Dependencies of the node. In a cluster, their engine covers all nodes.</summary>
+    public NodeParts Parts { get; }
+
+    /// <summary>The store of this node alone.</summary>
+    public IStorageEngine LocalEngine { get; }
+
+    public AppCatalog Catalog { get; } = new();
+
+    public CancellationToken Stopping { get; }
+
+    public NodeReadiness Readiness { get; }
+
+    public ulong BootId { get; }
+
+    public Backlog Backlog { get; }
+
+    public BackgroundHealth Health { get; }
+
+    public AppWarming Warming { get; }
+
+    public InvocationSpans Spans { get; }
+
+    public BackgroundTasks Tasks { get; }
+
+    public IClusterConnection? Connection { get; }
+
+    public CascadeRegistry Cascades { get; }
+
+    public bool IsLocal(PartitionId partition) => Connection?.IsLocal(partition) ?? true;
+}

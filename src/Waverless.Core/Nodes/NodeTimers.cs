@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Loads;
+using Waverless.Scheduling.Warming;
+using Waverless.Timers;
+using Waverless.Transactions;
+using Waverless.Workflows;
+
+namespace Waverless.Nodes;
+
+/// <summary>The components of a node that fire timers and delete expired keys.</summary>
+internal sealed class NodeTimers
+{
+    private readonly NodeReadiness _readiness;
+
+    public NodeTimers(NodeFoundation node, NodeEvents events, NodeWrites writes)
+    {
+        var parts = node.Parts;
+        var deadlines = new DeadlineParts
+        {
+            IsLocal = node.IsLocal,
+            IsServed = partition => node.Connection?.IsServed(partition) ?? true,
+            Commits = writes.Commits,
+            Local = node.LocalEngine,
+            Catalog = node.Catalog,
+            Backlog = node.Backlog,
+            Events = events.Queues,
+            Records = events.Parts.Records,
+            Remote = events.Parts.Remote,
+            Tasks = node.Tasks,
+            Time = parts.Time,
+            AlarmTime = parts.AlarmTime ?? parts.Time,
+            Logger = parts.Loggers.CreateLogger("Waverless.Timers"),
+        };
+        _readiness = node.Readiness;
+        Deadlines = new DeadlineDriver(deadlines);
+        Setup = new TimerSetup(deadlines);
+        Missing = new MissingFunctions(deadlines);
+        Clock = new ClockGuard(deadlines);
+    }
+
+    public DeadlineDriver Deadlines { get; }
+
+    public TimerSetup Setup { get; }
+
+    public MissingFunctions Missing { get; }
+
+    public ClockGuard Clock { get; }
+
+    /// <summary>Called when the functions of an app or the owner of its data have changed.</summary>
+    public void OnAppChanged(string app)
+    {
+        Setup.OnDeployed(app);
+
+        // Skip the check during startup. It would report the functions of apps that are not deployed
+        // yet as missing.
+        if (_readiness.IsReady)
+        {
+            Missing.Check();
+        }
+    }
+}

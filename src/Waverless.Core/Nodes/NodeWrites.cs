@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Cluster;
+using Waverless.Concurrency;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Locks;
+using Waverless.Runtime;
+using Waverless.Scheduling.Loads;
+using Waverless.Scheduling.Warming;
+using Waverless.Timers;
+using Waverless.Transactions;
+using Waverless.Workflows;
+
+namespace Waverless.Nodes;
+
+/// <summary>The components of a node that write to the store.</summary>
+internal sealed class NodeWrites
+{
+    public NodeWrites(NodeFoundation node, NodeEvents events)
+    {
+        var (parts, settings) = (node.Parts, node.Parts.Settings);
+        var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota);
+        Collector = new BlobCollector(
+            parts.Engine,
+            system,
+            node.Tasks,
+            node.IsLocal,
+            sharedTime: node.Connection is null ? null : parts.Time
+        );
+        Commits = new CommitPipeline(
+            parts.Engine,
+            node.Catalog,
+            node.Backlog,
+            events.Queues,
+            node.Cascades,
+            settings.Kv,
+            settings.IdempotencyRetention,
+            parts.Time,
+            new KvMetrics(parts.Meters, parts.Time, parts.Labels),
+            system,
+            Collector,
+            settings.Deferred
+        )
+        {
+            Jobs = events.Jobs,
+        };
+        Jobs = new JobRuns(
+            parts.Engine,
+            system,
+            events.Jobs,
+            node.Tasks,
+            isShared: node.Connection is not null
+        );
+        Blobs = new BlobStore(
+            parts.Engine,
+            system,
+            Collector,
+            settings.Kv.BlobBytesMax,
+            new Random(parts.Random.Next()),
+            parts.Time
+        );
+        Locks = new LockLeases(
+            Commits,
+            parts.Time,
+            parts.Scheduler,
+            node.Health,
+            node.BootId,
+            node.Connection?.Locks,
+            parts.DelayClock,
+            node.Stopping
+        );
+    }
+
+    public BlobCollector Collector { get; }
+
+    public CommitPipeline Commits { get; }
+
+    public JobRuns Jobs { get; }
+
+    public BlobStore Blobs { get; }
+
+    public LockLeases Locks { get; }
+}

@@ -1,0 +1,324 @@
+using System.Buffers;
+using Waverless.Concurrency;
+using Waverless.Entities.Maintenance;
+using Waverless.Entities.Storing;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Invocations.Idempotency;
+using Waverless.Locks;
+
+namespace Waverless.Kv;
+
+/// <summary>Gives host code access to the keys of one app.</summary>
+internal sealed class AppKvStore(
+    string app,
+    CommitPipeline commits,
+    LockLeases locks,
+    BlobStore blobs,
+    NodeReadiness ready
+) : IKvStore, IIndexingStore
+{
+    public string App => app;
+
+    /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
+    public AppEntities? Entities { get; init; }
+
+    public ValueTask<KvRead> GetAsync(
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct = default
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return ready.IsReady
+            ? commits.Metrics.Watch(
+                app,
+                commits.Metrics.Begin(),
+                commits.Engine.GetAsync(commits.PartitionOf(app, key.Span), key, default, into, ct)
+            )
+            : GetWhenReadyAsync(key, into, ct);
+    }
+
+    public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
+        IReadOnlyCollection<KvKey> keys,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(keys);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var began = commits.Metrics.Begin();
+        var places = keys.Select(key => (key, commits.PartitionOf(app, key.Span), key)).ToList();
+        var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
+        commits.Metrics.RecordScan(app, began, new KvPage([.. entries.OfType<KvEntry>()], null));
+        return entries;
+    }
+
+    public async ValueTask<KvPage> ScanAsync(
+        KvRange range,
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return await ScanAsync(new PartitionId(app, partition), range, ct);
+    }
+
+    public async ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(scan);
+        ArgumentOutOfRangeException.ThrowIfLessThan(scan.Range.Limit, 1);
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var partition = new PartitionId(app, scan.Partition);
+        var tokens = await GetScanTokenAsync(partition, ct);
+        var range = scan.Continuation is { } text
+            ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
+            : scan.Range;
+        var page = await ScanAsync(partition, range, ct);
+        return new KvScanPage(
+            page.Entries,
+            page.Next is null ? null : tokens.Create(scan.Range, page.Entries[^1].Key)
+        );
+    }
+
+    private async ValueTask<KvPage> ScanAsync(
+        PartitionId partition,
+        KvRange range,
+        CancellationToken ct
+    )
+    {
+        var began = commits.Metrics.Begin();
+        var page = await commits.Engine.ScanAsync(partition, range, default, ct);
+        commits.Metrics.RecordScan(app, began, page);
+        return page;
+    }
+
+    private async ValueTask<ScanToken> GetScanTokenAsync(
+        PartitionId partition,
+        CancellationToken ct
+    )
+    {
+        var engine = commits.Engine;
+        var secret =
+            (engine as ITokenSecret)?.TokenSecret
+            ?? throw new StorageException(
+                StorageError.Unsupported,
+                $"scan: {engine.GetType().Name} does not support continuation tokens"
+            );
+        return new ScanToken(secret, engine.Incarnation, partition)
+        {
+            SharedSecret = engine is ISharedTokenSecret shared
+                ? await shared.SharedTokenSecretAsync(ct)
+                : null,
+        };
+    }
+
+    public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default)
+    {
+        using var outside = CallerContext.Suspend();
+        ArgumentNullException.ThrowIfNull(batch);
+        return ready.IsReady ? Commit(batch, ct) : CommitWhenReadyAsync(batch, ct);
+    }
+
+    public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        return await new KeyEdit(this, key, ct).EraseAsync();
+    }
+
+    /// <inheritdoc cref="KeyEraser.EraseAsync"/>
+    public ValueTask<CommitResult?> ErasePastAsync(KvKey key, ulong until, CancellationToken ct) =>
+        KeyEraser.EraseAsync(commits, commits.PartitionOf(app, key.Span), key, until, ct);
+
+    public async ValueTask<PartitionId> PartitionOfAsync(KvKey key, CancellationToken ct)
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return commits.PartitionOf(app, key.Span);
+    }
+
+    public async ValueTask<Revision> GetRevisionAsync(
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var engine = commits.Engine;
+        using var snapshot = await engine.SnapshotAsync(
+            new PartitionId(app, partition),
+            default,
+            ct
+        );
+        var incarnation = (snapshot as ISnapshotIncarnation)?.Incarnation ?? engine.Incarnation;
+
+        // A partition without commits may not exist yet, so its incarnation is not decided.
+        return snapshot.Number == 0
+            ? default
+            : new Revision(incarnation, partition, snapshot.Number);
+    }
+
+    /// <summary>
+    /// Commits a batch to partition 0 without triggering functions. Intended for changes that keep the
+    /// meaning of the values, such as building an entity index.
+    /// </summary>
+    public async ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch, CancellationToken ct)
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var operations = batch.Commit.Mark();
+        var result = await commits.CommitQuietlyAsync(new PartitionId(app, 0), batch.Commit, ct);
+        batch.Commit.ResetTo(operations);
+        return result;
+    }
+
+    public async ValueTask<KvBlobWriter> OpenBlobWriteAsync(
+        KvKey key,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return blobs.OpenWrite(commits.PartitionOf(app, key.Span), key);
+    }
+
+    public async ValueTask<KvBlobReader?> OpenBlobReadAsync(
+        KvKey key,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return await blobs.OpenReadAsync(commits.PartitionOf(app, key.Span), key, ct);
+    }
+
+    public ValueTask<KvLock> LockAsync(
+        KvKey key,
+        LockMode mode = LockMode.Write,
+        TimeSpan? lease = null,
+        CancellationToken ct = default
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        if (lease is { } span)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(span, TimeSpan.FromMilliseconds(1));
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(span, TimeSpan.FromHours(24));
+        }
+
+        return AcquireAsync(key, mode, lease, ct);
+    }
+
+    public async IAsyncEnumerable<KvChange> WatchAsync(
+        Revision after = default,
+        int partition = 0,
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var watched = commits.Engine.WatchAsync(new PartitionId(app, partition), after, ct);
+        await foreach (var change in watched.WithCancellation(ct))
+        {
+            yield return change;
+            CallerContext.Leave();
+        }
+    }
+
+    private async ValueTask<KvLock> AcquireAsync(
+        KvKey key,
+        LockMode mode,
+        TimeSpan? lease,
+        CancellationToken ct
+    )
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        var name = new LockName(commits.PartitionOf(app, key.Span), new KvKey(key.Span.ToArray()));
+        while (true)
+        {
+            var holder = locks.Request(name, mode, lease);
+            try
+            {
+                await locks.WaitAsync(holder, ct);
+                await locks.RecordAsync(holder);
+                var held = new KvLock(
+                    holder.Name.Key,
+                    holder.Mode,
+                    holder.Token,
+                    holder.Record,
+                    () => locks.ReleaseAsync(holder)
+                );
+                holder.OnLost = held.MarkLost;
+                if (holder.IsLost)
+                {
+                    held.MarkLost();
+                }
+
+                return held;
+            }
+            catch (InvocationRefusedException moved)
+                when (moved.Status == InvocationStatus.LockLost)
+            {
+                // The partition of the key has moved to another node in the meantime. Try again
+                // there.
+            }
+        }
+    }
+
+    private ValueTask<CommitResult> Commit(KvBatch batch, CancellationToken ct)
+    {
+        var activity = System.Diagnostics.Activity.Current;
+        var trace = activity is null ? default : TraceRef.From(activity.Context);
+        if (batch.Messages is [{ Options.Carried: { } carried }])
+        {
+            trace = trace with { Carried = carried };
+        }
+
+        var origin = new CommitOrigin(null, default, trace)
+        {
+            Messages = batch.Messages,
+            Timers = batch.Timers,
+        };
+        if (batch.IdempotencyKey is not null)
+        {
+            return IdempotentBatch.CommitAsync(commits, app, batch, origin, ct);
+        }
+
+        var operations = batch.Commit.Mark();
+        var committing = commits.CommitAsync(app, null, batch.Commit, origin, ct);
+        if (committing.IsCompleted)
+        {
+            batch.Commit.ResetTo(operations);
+            return committing;
+        }
+
+        return ResetAfterAsync(committing, batch, operations);
+    }
+
+    private static async ValueTask<CommitResult> ResetAfterAsync(
+        ValueTask<CommitResult> committing,
+        KvBatch batch,
+        CommitMark operations
+    )
+    {
+        var result = await committing;
+        batch.Commit.ResetTo(operations);
+        return result;
+    }
+
+    private async ValueTask<KvRead> GetWhenReadyAsync(
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct
+    )
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return await GetAsync(key, into, ct);
+    }
+
+    private async ValueTask<CommitResult> CommitWhenReadyAsync(KvBatch batch, CancellationToken ct)
+    {
+        await ready.EnsureOpen().OrCancelledAsync(ct);
+        return await Commit(batch, ct);
+    }
+}

@@ -1,0 +1,491 @@
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv.Messages;
+using Waverless.Scheduling.Characters;
+using Waverless.Timers;
+
+namespace Waverless.Kv;
+
+/// <summary>
+/// Validates all commits from functions and host code, and adds the events that they trigger.
+/// </summary>
+/// <remarks>
+/// The pipeline checks key and value sizes, the partition of the keys, and the app's event backlog.
+/// The caller must check the function's permissions first. The pipeline may also add deletions of
+/// completed events to a commit.
+/// </remarks>
+internal sealed class CommitPipeline(
+    IStorageEngine engine,
+    AppCatalog catalog,
+    Backlog backlog,
+    ICompletionSource completions,
+    CascadeRegistry cascades,
+    KvLimits limits,
+    TimeSpan retention,
+    TimeProvider time,
+    KvMetrics metrics,
+    SystemCommits system,
+    BlobCollector blobs,
+    DeferredBounds deferred
+)
+{
+    public KvLimits Limits => limits;
+
+    /// <summary>Writes the status of jobs.</summary>
+    public required JobRecords Jobs { get; init; }
+
+    /// <summary>Time for which idempotency keys are kept.</summary>
+    public TimeSpan Retention => retention;
+
+    public IStorageEngine Engine => engine;
+
+    /// <summary>
+    /// Metrics of commits and reads. Reads do not use this pipeline, but are recorded here too.
+    /// </summary>
+    public KvMetrics Metrics => metrics;
+
+    public CatalogSnapshot Catalog => catalog.Current;
+
+    /// <summary>Returns the partition of a key. Partition 0 if the app is not deployed.</summary>
+    public PartitionId PartitionOf(string app, ReadOnlySpan<byte> key) =>
+        catalog.Current.Apps.TryGetValue(app, out var deployed)
+            ? new PartitionId(app, deployed.Partitions.PartitionOf(key))
+            : new PartitionId(app, 0);
+
+    /// <summary>
+    /// Returns the partition of a key that a function uses, and the key without its app prefix. The
+    /// key can belong to another app.
+    /// </summary>
+    public (PartitionId Partition, KvKey Key) Locate(string app, KvKey key)
+    {
+        if (!QualifiedKey.TrySplit(key.Span, out var other, out _) || other.IsEmpty)
+        {
+            return (PartitionOf(app, key.Span), key);
+        }
+
+        var local = new KvKey(key.Utf8[(other.Length + 2)..]);
+        return (PartitionOf(System.Text.Encoding.UTF8.GetString(other), local.Span), local);
+    }
+
+    /// <summary>
+    /// Commits conditions and mutations together with the events that they trigger. A commit that is
+    /// small and likely to succeed also deletes events that have completed earlier.
+    /// </summary>
+    /// <param name="app">App that the keys belong to.</param>
+    /// <param name="home">
+    /// Partition of the events that the commit completes. Null if it completes none.
+    /// </param>
+    /// <param name="commit">Conditions and mutations. Further operations are appended.</param>
+    /// <param name="origin">Writer of the commit.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    public ValueTask<CommitResult> CommitAsync(
+        string app,
+        PartitionId? home,
+        Commit commit,
+        in CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        var began = metrics.Begin();
+        var bytes = commit.EncodedBytes - Commit.HeaderBytes;
+        var committing = CommitCoreAsync(app, home, commit, origin, ct);
+        return metrics.Watch(app, committing, began, bytes);
+    }
+
+    private ValueTask<CommitResult> CommitCoreAsync(
+        string app,
+        PartitionId? home,
+        Commit commit,
+        in CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        var snapshot = catalog.Current;
+        if (Check(app, home, commit, origin, out var partition) is { } refused)
+        {
+            return new ValueTask<CommitResult>(refused);
+        }
+
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var delayed = 0;
+        var refusal =
+            AddEvents(app, partition, commit, origin, nowMs)
+            ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, out delayed)
+            ?? AddTimers(app, origin.Timers, commit);
+        if (refusal is { } overloaded)
+        {
+            return new ValueTask<CommitResult>(overloaded);
+        }
+
+        system.AddQuota(commit, snapshot, app);
+        if (origin is { Writer: { } writer, Function: { } function } && commit.MutationCount > 0)
+        {
+            commit.SetWriter(writer, function.Utf8Address);
+        }
+
+        if (delayed > 0 || TimerChange.IsIn(commit))
+        {
+            commit.LimitDeferred(deferred.For(origin.IsRoot), isReserve: !origin.IsRoot);
+        }
+
+        commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
+        commit.IsRoot = origin.IsRoot;
+        var rides = HasRoomToSpare(commit, origin);
+        origin.Guard?.AppendTo(commit, partition);
+        var finished = rides ? completions.TakeInto(commit, partition) : null;
+        var touched = blobs.Owners.AreTouchedBy(commit, partition)
+            ? partition
+            : default(PartitionId?);
+        var committing = engine.CommitAsync(partition, commit, ct);
+        if (delayed > 0 || touched is not null)
+        {
+            return AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
+        }
+
+        return finished is null ? committing : SettleAsync(committing, finished);
+    }
+
+    /// <summary>Commits conditions and mutations that trigger no functions.</summary>
+    public ValueTask<CommitResult> CommitQuietlyAsync(
+        PartitionId partition,
+        Commit commit,
+        CancellationToken ct
+    ) => system.CommitAsync(partition, commit, ct);
+
+    /// <summary>
+    /// Applies a commit that another node has forwarded. That node has already checked the commit
+    /// and added its events. The store time comes from this node's clock.
+    /// </summary>
+    public ValueTask<CommitResult> CommitForwardedAsync(
+        PartitionId partition,
+        Commit commit,
+        bool isRoot,
+        CancellationToken ct
+    )
+    {
+        if (commit.EventCount > 0 && backlog.GetRejection(partition.App, isRoot) is { } overloaded)
+        {
+            return new ValueTask<CommitResult>(overloaded);
+        }
+
+        commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
+        var forwarded = ForwardedBlobs.Track(partition, commit, blobs.Owners, blobs.Leases);
+
+        // Delete completed events only in commits without a command id. A commit with a command id
+        // may be a retry, and the engine writes nothing for a retry.
+        var finished =
+            commit.ConditionCount == 0 && !commit.CommandId.IsPresent
+                ? completions.TakeInto(commit, partition)
+                : null;
+        var isTouched = forwarded.HasDeletionMark || blobs.Owners.AreTouchedBy(commit, partition);
+        var touched = isTouched ? partition : default(PartitionId?);
+        var committing = engine.CommitAsync(partition, commit, ct);
+        var following = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
+        return forwarded.AssignedBlob is { } named ? EndLeaseAsync(following, named) : following;
+    }
+
+    private async ValueTask<CommitResult> EndLeaseAsync(
+        ValueTask<CommitResult> committing,
+        KvKey blob
+    )
+    {
+        var result = await committing;
+        if (result.IsCommitted)
+        {
+            blobs.Leases?.End(blob);
+        }
+
+        return result;
+    }
+
+    private async ValueTask<CommitResult> AfterCommitAsync(
+        ValueTask<CommitResult> committing,
+        ICompletions? finished,
+        PartitionId? touched,
+        CascadeRef cascade,
+        int delayed
+    )
+    {
+        var result = finished is null ? await committing : await SettleAsync(committing, finished);
+        if (result.IsCommitted && delayed > 0)
+        {
+            cascades.Deferred(cascade, delayed);
+        }
+
+        if (touched is { } partition)
+        {
+            blobs.CheckIfLocal(partition);
+        }
+
+        return result;
+    }
+
+    /// <summary>
+    /// Adds timer changes to a commit. Returns a failed result if a change is rejected, otherwise null.
+    /// </summary>
+    public CommitResult? AddTimers(string app, IReadOnlyList<TimerChange>? timers, Commit commit)
+    {
+        if (timers is not { Count: > 0 })
+        {
+            return null;
+        }
+
+        if (timers.Count > TimerLimits.TimersPerBatchMax)
+        {
+            return KvRejection.Timers(timers.Count, TimerLimits.TimersPerBatchMax);
+        }
+
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var change in timers)
+        {
+            if (change.Validate(catalog.Current, app) is { } refused)
+            {
+                return refused;
+            }
+
+            change.AppendTo(commit, nowMs);
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Returns whether deletions of completed events can be added to a commit. True if the commit is
+    /// likely to succeed and uses at most half of each size limit.
+    /// </summary>
+    private bool HasRoomToSpare(Commit commit, in CommitOrigin origin) =>
+        (commit.ConditionCount == 0 || origin.IsTransaction)
+        && commit.OperationCount <= limits.BatchOperationsMax / 2
+        && commit.EncodedBytes <= limits.BatchBytesMax / 2;
+
+    private static async ValueTask<CommitResult> SettleAsync(
+        ValueTask<CommitResult> committing,
+        ICompletions finished
+    )
+    {
+        try
+        {
+            var result = await committing;
+            finished.Settle(result.IsCommitted);
+            return result;
+        }
+        catch
+        {
+            finished.Settle(committed: false);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Returns the partition for a batch from host code. A batch with keys uses the partition of its
+    /// keys. A batch with only messages uses the partition of its first message, so that this message
+    /// bypasses the outbox.
+    /// </summary>
+    public PartitionId HomeOf(
+        string app,
+        Commit commit,
+        IReadOnlyList<Message>? messages,
+        IReadOnlyList<TimerChange>? timers
+    )
+    {
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.HasDataKey)
+            {
+                return PartitionOf(app, operation.Key);
+            }
+        }
+
+        return messages is [var first, ..] && timers is not { Count: > 0 }
+            ? first.PartitionIn(catalog.Current, app)
+            : new PartitionId(app, 0);
+    }
+
+    private CommitResult? Check(
+        string app,
+        PartitionId? home,
+        Commit commit,
+        in CommitOrigin origin,
+        out PartitionId partition
+    )
+    {
+        partition = home ?? default;
+        var known = home is not null;
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            // System keys are exempt from these checks. So are deletions of expired keys: such a key
+            // was valid when it was written, but may exceed the current size limits.
+            var isPlatforms = operation.Area == KeyArea.System || operation.Tag == CommitTag.Expire;
+            if (!operation.Tag.HasArea() || isPlatforms)
+            {
+                continue;
+            }
+
+            if (CheckSizes(operation) is { } tooLarge)
+            {
+                return tooLarge;
+            }
+
+            // Skip range conditions: the start key of a range may map to a different partition than
+            // the one that was scanned.
+            if (operation.Tag == CommitTag.RequireRangeUnchanged)
+            {
+                continue;
+            }
+
+            var owner = PartitionOf(app, operation.Key);
+            if (known && owner != partition)
+            {
+                return KvRejection.CrossPartition(partition, owner);
+            }
+
+            (partition, known) = (owner, true);
+        }
+
+        if (!known)
+        {
+            partition = HomeOf(app, commit, origin.Messages, origin.Timers);
+        }
+
+        var operations = commit.ConditionCount + commit.MutationCount - commit.SystemCount;
+        return operations > limits.BatchOperationsMax || commit.EncodedBytes > limits.BatchBytesMax
+            ? KvRejection.BatchSize(commit, limits)
+            : null;
+    }
+
+    /// <summary>
+    /// Returns a failed result if a key is empty or a key or value is too long, otherwise null.
+    /// </summary>
+    public CommitResult? CheckSizes(in CommitOperation operation)
+    {
+        var isRange = operation.Tag == CommitTag.RequireRangeUnchanged;
+        if (!isRange && (uint)(operation.Key.Length - 1) >= (uint)limits.KeyBytesMax)
+        {
+            return KvRejection.KeyLength(operation.Key, limits.KeyBytesMax);
+        }
+
+        return operation.Tag.IsPut() && operation.Value.Length > limits.ValueBytesMax
+            ? KvRejection.ValueLength(operation.Key, operation.Value.Length, limits.ValueBytesMax)
+            : null;
+    }
+
+    private CommitResult? AddMessages(
+        CatalogSnapshot snapshot,
+        string app,
+        PartitionId partition,
+        Commit commit,
+        in CommitOrigin origin,
+        long nowMs,
+        out int delayed
+    )
+    {
+        delayed = 0;
+        if (origin.Messages is not { Count: > 0 } messages)
+        {
+            return null;
+        }
+
+        if (messages.Count > MessageLimits.MessagesMax)
+        {
+            return KvRejection.Messages(messages.Count);
+        }
+
+        foreach (var message in messages)
+        {
+            if (MessageRejection.Of(snapshot, app, origin.Function, message) is { } refused)
+            {
+                return refused.ToResult();
+            }
+
+            var overloaded =
+                backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
+                ?? CheckDelayedLimit(snapshot, app, partition, message, origin.IsRoot);
+            if (overloaded is not null)
+            {
+                return overloaded;
+            }
+        }
+
+        delayed = new MessageAppender(
+            snapshot,
+            app,
+            partition,
+            commit,
+            completions,
+            origin,
+            nowMs,
+            retention,
+            Jobs
+        ).Append(messages);
+        if (origin.Function?.Profile is { } profile)
+        {
+            foreach (var message in messages)
+            {
+                var target = message.Resolve(app);
+                profile.RecordTrigger(
+                    FunctionStatisticsTable.HashOf(target),
+                    FrozenHash.Of(target.App),
+                    origin.AfterMicros
+                );
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Returns a rejection if a delayed message targets another partition that already has the
+    /// maximum number of delayed messages. Otherwise, returns null.
+    /// </summary>
+    /// <remarks>
+    /// The store checks only the commit's own partition. Concurrent commits can exceed the maximum,
+    /// so the target partition also enforces a higher, hard limit.
+    /// </remarks>
+    private CommitResult? CheckDelayedLimit(
+        CatalogSnapshot snapshot,
+        string app,
+        PartitionId partition,
+        Message message,
+        bool isRoot
+    )
+    {
+        if (message.Options.Delay <= TimeSpan.Zero || engine is not IDeferredWork work)
+        {
+            return null;
+        }
+
+        var home = message.PartitionIn(snapshot, app);
+        if (home == partition)
+        {
+            return null;
+        }
+
+        var max = deferred.For(isRoot).Messages;
+        return work.DeferredIn(home).Messages >= max
+            ? KvRejection.Delayed(home, max, isReserve: !isRoot)
+            : null;
+    }
+
+    private CommitResult? AddEvents(
+        string app,
+        PartitionId partition,
+        Commit commit,
+        in CommitOrigin origin,
+        long nowMs
+    )
+    {
+        var triggers = catalog.Current.TriggersOn(app);
+        if (triggers.Count == 0 || commit.MutationCount == 0)
+        {
+            return null;
+        }
+
+        var before = commit.EventCount;
+        new EventMatcher(triggers, partition, commit, completions, origin, nowMs).Run();
+        return commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot);
+    }
+}

@@ -1,0 +1,125 @@
+using System.Security.Cryptography;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
+
+namespace Waverless.Kv.Messages;
+
+/// <summary>Converts messages to events and adds the events to a commit.</summary>
+internal readonly ref struct MessageAppender(
+    CatalogSnapshot catalog,
+    string app,
+    PartitionId partition,
+    Commit commit,
+    ICompletionSource completions,
+    CommitOrigin origin,
+    long nowMs,
+    TimeSpan retention,
+    JobRecords jobs
+)
+{
+    /// <summary>Adds one event for each message.</summary>
+    /// <returns>Number of delayed messages.</returns>
+    public int Append(IReadOnlyList<Message> messages)
+    {
+        var delayed = 0;
+        foreach (var message in messages)
+        {
+            delayed += message.Options.Delay > TimeSpan.Zero ? 1 : 0;
+            Append(message);
+        }
+
+        return delayed;
+    }
+
+    private void Append(Message message)
+    {
+        var options = message.Options;
+        var target = message.Resolve(app);
+        var home = message.PartitionIn(catalog, app);
+        PartitionId? elsewhere = home == partition ? null : home;
+        var function = Encoding.UTF8.GetBytes(target.Function);
+        var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
+        var isDelayed = delayMs > 0;
+        var isRoot = isDelayed || message.LeavesCascade;
+        var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + (message.IsReply ? -1 : 1));
+        var isTooDeep = depth > CascadeLimits.DepthMax;
+        var state =
+            isTooDeep ? EventState.Dead
+            : isDelayed ? EventState.Delayed
+            : EventState.Ready;
+        var record = new EventRecord
+        {
+            Kind = EventKind.Message,
+            Key = message.Job?.Encode(message.Request.Span) ?? message.Request,
+            Payload = message.Payload,
+            OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
+            Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
+            Trace = origin.Trace,
+            CreatedMs = nowMs,
+            LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
+            Flags = message.Flags,
+        };
+        var dueMs = isDelayed ? nowMs + delayMs : 0;
+        var priority = (byte)options.Priority;
+        if (message.Job is { } job && elsewhere is null)
+        {
+            jobs.Enqueued(commit, home, target.Function, record, job, dueMs);
+        }
+
+        if (options.IdempotencyKey is { } idempotencyKey)
+        {
+            var once = new EventOnce(
+                IdempotencyScope.OfMessage(message.Principal ?? app, target, idempotencyKey),
+                (long)retention.TotalMilliseconds,
+                FingerprintOf(message)
+            );
+            commit.AddEventOnce(once, elsewhere, function, state, dueMs, priority, record);
+            return;
+        }
+
+        if (state == EventState.Ready && home == partition && IsFirst)
+        {
+            completions.WakeAhead(partition, function);
+        }
+
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            elsewhere,
+            function,
+            state,
+            dueMs,
+            priority,
+            record
+        );
+    }
+
+    /// <summary>
+    /// Returns a hash of a message's payload. If the message represents an asynchronous call, the
+    /// hash ignores JSON formatting, as it does for synchronous calls.
+    /// </summary>
+    private static byte[] FingerprintOf(Message message) =>
+        message.Principal is null
+            ? SHA256.HashData(message.Payload.Span)
+            : PayloadFingerprint
+                .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
+                .Normalized;
+
+    /// <summary>
+    /// Returns whether a message has the same payload as an earlier one with the same idempotency key.
+    /// </summary>
+    /// <param name="message">The message.</param>
+    /// <param name="earlier">Stored hash of the earlier payload.</param>
+    public static bool HasFingerprint(Message message, ReadOnlySpan<byte> earlier) =>
+        message.Principal is null
+            ? FingerprintOf(message).AsSpan().SequenceEqual(earlier)
+            : PayloadFingerprint
+                .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
+                .Matches(earlier);
+
+    private bool IsFirst => commit.EventCount == 0 && commit.ConditionCount == 0;
+}

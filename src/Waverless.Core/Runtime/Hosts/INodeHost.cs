@@ -1,0 +1,71 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Messages;
+using Waverless.Locks;
+using Waverless.Transactions;
+
+namespace Waverless.Runtime;
+
+/// <summary>Services of a node that only the built-in runtimes use.</summary>
+internal interface INodeHost : IInvocationHost
+{
+    /// <summary>Deployed apps.</summary>
+    CatalogSnapshot Catalog { get; }
+
+    /// <summary>Limits the memory of buffered payloads.</summary>
+    PayloadBudget Budget { get; }
+
+    InvocationLog Logs { get; }
+
+    IWorkflowHost Workflows { get; }
+
+    /// <summary>Whether the function has requested a database transaction before.</summary>
+    bool UsesTransaction { get; }
+
+    /// <summary>Called when the function requests its database transaction.</summary>
+    /// <exception cref="InvocationRefusedException">
+    /// The function is not atomic: it commits each write immediately.
+    /// </exception>
+    void DemandTransaction();
+
+    /// <summary>
+    /// Adds the transaction to the commit of the invocation. Called after the function has ended.
+    /// </summary>
+    /// <param name="transaction">Database transaction of the function.</param>
+    /// <param name="release">
+    /// Releases the services of the invocation, including the transaction. Called after the commit.
+    /// </param>
+    void Join(ISharedTransaction transaction, Func<ValueTask> release);
+
+    /// <summary>Returns the id for a new job.</summary>
+    /// <param name="function">
+    /// Address of the job's function, or the name of a function in the same app.
+    /// </param>
+    /// <param name="options">Options of the job.</param>
+    /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
+    JobId NewJobId(string function, JobOptions options);
+
+    /// <summary>
+    /// Lets other guests run if any are waiting. Returns when the current guest can continue.
+    /// </summary>
+    void Yield();
+
+    /// <summary>Returns whether to collect the lines that this invocation writes to loggers.</summary>
+    bool ShouldObserveLogs();
+
+    /// <summary>Collects the lines of loggers in all later invocations of the function.</summary>
+    void ExpectLogs();
+}

@@ -1,0 +1,61 @@
+using Waverless.Apps;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.History;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+
+namespace Waverless.Runtime;
+
+/// <summary>Services of a node that workflows use.</summary>
+internal interface IWorkflowHost
+{
+    /// <summary>Deployed apps.</summary>
+    CatalogSnapshot Catalog { get; }
+
+    /// <summary>Clock of the node.</summary>
+    TimeProvider Time { get; }
+
+    /// <summary>Computes the delay before a failed step runs again.</summary>
+    RetryPolicy Retries { get; }
+
+    /// <summary>Creates ids for workflows, and provides the retention time of their records.</summary>
+    JobRecords Records { get; }
+
+    /// <summary>Storage engine that contains the workflow records.</summary>
+    IStorageEngine Engine { get; }
+
+    /// <summary>Revision of the commit that contains the event of the invocation.</summary>
+    ulong EventRevision { get; }
+
+    /// <summary>The event of the invocation and its lane. Null if another node owns the event.</summary>
+    (FunctionLane Lane, PendingEvent Event)? Source { get; }
+
+    /// <summary>Metrics and log entries of workflows.</summary>
+    WorkflowReports Reports { get; }
+
+    /// <summary>Runs an action after the invocation's final commit, if that commit succeeds.</summary>
+    void OnCommitted(Action action);
+
+    /// <summary>Converts a failure of the store to the error of the invocation.</summary>
+    InvocationRefusedException ToException(StorageException failure);
+
+    /// <summary>Masks further values in the log lines that the history will store.</summary>
+    /// <param name="secretsOf">Returns the values. Called only if there are lines.</param>
+    void MaskLines(Func<InvocationSecrets> secretsOf);
+
+    /// <summary>Throws if the function may not commit a batch.</summary>
+    /// <exception cref="InvocationRefusedException">The batch is not allowed.</exception>
+    void DemandAccess(KvBatch batch);
+
+    /// <summary>
+    /// Commits a batch immediately, even though an atomic function normally commits only when it
+    /// ends. This commit does not complete the event that started the function.
+    /// </summary>
+    /// <param name="batch">Writes and messages.</param>
+    /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
+    /// <exception cref="InvocationRefusedException">The batch was not committed.</exception>
+    ValueTask CheckpointAsync(KvBatch batch, ISharedTransaction? transaction);
+}

@@ -1,0 +1,323 @@
+using Waverless.Jobs;
+using Waverless.Kv.Messages;
+using Waverless.Timers;
+
+namespace Waverless.Kv;
+
+/// <summary>
+/// Conditions, writes, messages and timers of one app that take effect together or not at all. All
+/// keys must belong to the same partition. Messages can go to any partition. Not thread-safe. Can
+/// be reused after <see cref="Clear"/>.
+/// </summary>
+public sealed class KvBatch
+{
+    private readonly List<Message> _messages = [];
+
+    /// <summary>The encoded conditions and writes.</summary>
+    internal Commit Commit { get; } = new();
+
+    /// <summary>The timer changes. Null if there are none.</summary>
+    internal List<TimerChange>? Timers { get; private set; }
+
+    /// <summary>The messages, in order.</summary>
+    internal IReadOnlyList<Message> Messages => _messages;
+
+    /// <summary>Number of conditions, writes, messages and timers.</summary>
+    public int Count => Commit.OperationCount + _messages.Count + (Timers?.Count ?? 0);
+
+    /// <summary>
+    /// Key that makes the batch take effect only once, even if it is committed again. The second
+    /// commit returns the revision of the first one. If the content of the second commit is
+    /// different, it is rejected with <see cref="CommitRejection.IdempotencyKeyReused"/>. The node
+    /// keeps idempotency keys for 24 hours by default. Only host code can use this property.
+    /// </summary>
+    /// <value>
+    /// 1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null.
+    /// </value>
+    public string? IdempotencyKey { get; set; }
+
+    /// <summary>
+    /// Writes a value. If the batch changes a key several times, the last change takes effect.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value. Can be empty.</param>
+    public KvBatch Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        Commit.Put(key, value);
+        return this;
+    }
+
+    /// <summary>
+    /// Writes a value. If the batch changes a key several times, the last change takes effect.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value. Can be empty.</param>
+    public KvBatch Set(KvKey key, ReadOnlySpan<byte> value) => Set(key.Span, value);
+
+    /// <summary>
+    /// Writes a value that expires after a time span. The time span starts at the commit and is
+    /// measured by the store's clock. When the value expires, the store permanently deletes the key.
+    /// Watches report this change as <see cref="KvChangeKind.Expire"/>. The expiry triggers the same
+    /// functions as a deletion of the key.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value. Can be empty.</param>
+    /// <param name="lifetime">
+    /// Time span of at least 1 ms. Fractions of a millisecond are ignored.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException">The time span is less than 1 ms.</exception>
+    public KvBatch Set(KvKey key, ReadOnlySpan<byte> value, TimeSpan lifetime)
+    {
+        Commit.PutFor(key.Span, value, (long)lifetime.TotalMilliseconds);
+        return this;
+    }
+
+    /// <summary>Writes a value that expires at a given time, measured by the store's clock.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value. Can be empty.</param>
+    /// <param name="deadline">
+    /// Expiry time. If this time is in the past, the value expires immediately.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// The expiry time is not after 1970-01-01 UTC.
+    /// </exception>
+    public KvBatch Set(KvKey key, ReadOnlySpan<byte> value, DateTimeOffset deadline)
+    {
+        Commit.PutUntil(key.Span, value, deadline.ToUnixTimeMilliseconds());
+        return this;
+    }
+
+    /// <summary>Deletes a key. Has no effect if the key is absent.</summary>
+    /// <param name="key">The key.</param>
+    public KvBatch Delete(ReadOnlySpan<byte> key)
+    {
+        Commit.Delete(key);
+        return this;
+    }
+
+    /// <summary>Deletes a key. Has no effect if the key is absent.</summary>
+    /// <param name="key">The key.</param>
+    public KvBatch Delete(KvKey key) => Delete(key.Span);
+
+    /// <summary>
+    /// Deletes a key only if its value was written by the commit with revision
+    /// <paramref name="number"/>.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="number">Revision number that a read returned.</param>
+    public KvBatch DeleteIfRevision(KvKey key, ulong number)
+    {
+        Commit.DeleteIfRevision(key.Span, number);
+        return this;
+    }
+
+    /// <summary>
+    /// Sets a blob as the value of its key. The blob becomes visible when the batch is committed,
+    /// and triggers the same functions as any other write.
+    /// </summary>
+    /// <remarks>
+    /// Adds one condition to the batch: the blob must still exist. In host code, keep the blob's
+    /// writer open until the commit, because disposing the writer deletes an uncommitted blob. A
+    /// writer that a function opened can be disposed earlier.
+    /// </remarks>
+    /// <param name="blob">The blob.</param>
+    public KvBatch SetBlob(KvBlob blob)
+    {
+        ArgumentNullException.ThrowIfNull(blob);
+        Commit.RequirePresent(BlobKeys.Owner(blob.Descriptor.Id.Span), KeyArea.System);
+        Commit.Put(blob.Key.Span, blob.Descriptor.Encode());
+        return this;
+    }
+
+    /// <summary>Sets a blob as the value of its key, with an expiry time.</summary>
+    /// <param name="blob">The blob.</param>
+    /// <param name="lifetime">
+    /// Time from the commit until the value expires, measured by the store's clock. At least 1 ms.
+    /// </param>
+    public KvBatch SetBlob(KvBlob blob, TimeSpan lifetime)
+    {
+        ArgumentNullException.ThrowIfNull(blob);
+        Commit.RequirePresent(BlobKeys.Owner(blob.Descriptor.Id.Span), KeyArea.System);
+        return Set(blob.Key, blob.Descriptor.Encode(), lifetime);
+    }
+
+    /// <summary>Requires that the key is absent.</summary>
+    /// <param name="key">The key.</param>
+    public KvBatch RequireAbsent(KvKey key)
+    {
+        Commit.RequireAbsent(key.Span);
+        return this;
+    }
+
+    /// <summary>Requires that the key is present.</summary>
+    /// <param name="key">The key.</param>
+    public KvBatch RequirePresent(KvKey key)
+    {
+        Commit.RequirePresent(key.Span);
+        return this;
+    }
+
+    /// <summary>
+    /// Requires that the key's value was written by the commit with revision
+    /// <paramref name="number"/>.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="number">Revision number that a read returned.</param>
+    public KvBatch RequireRevision(KvKey key, ulong number)
+    {
+        Commit.RequireRevision(key.Span, number);
+        return this;
+    }
+
+    /// <summary>
+    /// Requires that a lock is still held. The lock must belong to the partition of the batch.
+    /// </summary>
+    /// <param name="held">The lock.</param>
+    public KvBatch RequireLock(KvLock held)
+    {
+        ArgumentNullException.ThrowIfNull(held);
+        Commit.RequirePresent(held.Record, KeyArea.System);
+        return this;
+    }
+
+    /// <summary>Sets a timer, replacing any timer with the same name.</summary>
+    /// <remarks>
+    /// The timer is stored in the partition of the batch's keys. A batch without keys uses the
+    /// invocation's partition, or partition 0 outside an invocation. Intervals and cron schedules
+    /// start when the batch is committed. In an atomic function, they start when the batch is added
+    /// to the transaction.
+    /// </remarks>
+    /// <param name="timer">The timer. Its function must be deployed.</param>
+    public KvBatch SetTimer(NamedTimer timer)
+    {
+        ArgumentNullException.ThrowIfNull(timer);
+        (Timers ??= []).Add(new TimerChange(timer.Name, timer));
+        return this;
+    }
+
+    /// <summary>
+    /// Deletes a timer that was set by code. Has no effect if the timer does not exist.
+    /// </summary>
+    /// <param name="name">Name of the timer.</param>
+    /// <exception cref="ArgumentException">The name is not a valid timer name.</exception>
+    public KvBatch DeleteTimer(string name)
+    {
+        TimerKeys.CheckName(name);
+        (Timers ??= []).Add(new TimerChange(name, null));
+        return this;
+    }
+
+    /// <summary>Enqueues a message for a function. The function runs after the commit.</summary>
+    /// <param name="function">
+    /// Address in the form <c>app/function</c>, or the name of a function in the same app. Host
+    /// code can send messages to any function. A function can send only to functions that its
+    /// manifest lists under <c>sends</c> and that declare <c>messages</c>.
+    /// </param>
+    /// <param name="payload">Payload of the message. The bytes are copied.</param>
+    /// <param name="delay">Minimum time between the commit and the run of the function.</param>
+    /// <param name="priority">Priority among the ready messages of the function.</param>
+    /// <param name="idempotencyKey">
+    /// Key that prevents duplicates: a second message with the same key is dropped.
+    /// </param>
+    /// <param name="orderingKey">
+    /// Messages with the same ordering key run one after the other, in the order of their commits.
+    /// </param>
+    /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
+    public KvBatch Enqueue(
+        string function,
+        ReadOnlySpan<byte> payload,
+        TimeSpan delay = default,
+        MessagePriority priority = MessagePriority.Normal,
+        string? idempotencyKey = null,
+        string? orderingKey = null
+    ) =>
+        Enqueue(
+            function,
+            payload,
+            new MessageOptions
+            {
+                Delay = delay,
+                Priority = priority,
+                IdempotencyKey = idempotencyKey,
+                OrderingKey = orderingKey,
+            }
+        );
+
+    /// <summary>Enqueues a message for a function. The function runs after the commit.</summary>
+    /// <param name="function">
+    /// Address in the form <c>app/function</c>, or the name of a function in the same app.
+    /// </param>
+    /// <param name="payload">Payload of the message. The bytes are copied.</param>
+    /// <param name="options">Delay, priority and keys of the message.</param>
+    /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
+    public KvBatch Enqueue(string function, ReadOnlySpan<byte> payload, MessageOptions options)
+    {
+        _messages.Add(Message.Create(function, payload.ToArray(), options));
+        return this;
+    }
+
+    /// <summary>Enqueues a job. The function runs after the commit.</summary>
+    /// <param name="id">
+    /// A new id that <see cref="IJobs.NewId"/> created for the same function and options.
+    /// </param>
+    /// <param name="function">
+    /// Function of the job, as <c>app/function</c>. A name without an app refers to the app for which
+    /// <paramref name="id"/> was created.
+    /// </param>
+    /// <param name="payload">Payload of the job. The bytes are copied.</param>
+    /// <param name="options">
+    /// Delay, order and continuation, without an idempotency key. Null to run the job as soon as
+    /// possible.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// The id, an address, a key or the delay is invalid, or the options have an idempotency key.
+    /// </exception>
+    public KvBatch EnqueueJob(
+        string id,
+        string function,
+        ReadOnlySpan<byte> payload,
+        JobOptions? options = null
+    )
+    {
+        if (!JobId.TryParse(id, out var parsed))
+        {
+            throw new ArgumentException(
+                $"'{id}' is not a valid job id. Use IJobs.NewId to create an id.",
+                nameof(id)
+            );
+        }
+
+        if (options?.IdempotencyKey is not null)
+        {
+            throw new ArgumentException(
+                "A job in a batch cannot have an idempotency key. Use IJobs.EnqueueAsync.",
+                nameof(options)
+            );
+        }
+
+        var chosen = options ?? JobOptions.Default;
+        _messages.Add(JobMessage.Create(parsed, function, payload.ToArray(), chosen));
+        return this;
+    }
+
+    /// <summary>Adds the writes and messages of another batch.</summary>
+    internal void Append(KvBatch other)
+    {
+        Commit.Append(other.Commit);
+        _messages.AddRange(other._messages);
+    }
+
+    /// <summary>Enqueues a message that the platform created.</summary>
+    internal void Add(Message message) => _messages.Add(message);
+
+    /// <summary>
+    /// Removes all operations, messages and timers, so that the batch can be reused.
+    /// </summary>
+    public void Clear()
+    {
+        Commit.Clear();
+        Timers?.Clear();
+        _messages.Clear();
+        IdempotencyKey = null;
+    }
+}
