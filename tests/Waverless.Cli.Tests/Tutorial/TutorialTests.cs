@@ -2,7 +2,7 @@ using Waverless.Cli.Hosts;
 
 namespace Waverless.Cli.Tutorial;
 
-/// <summary>Runs all steps of docs/start/tutorial.md with the packed tool.</summary>
+/// <summary>Runs all steps of docs/start/tutorial-python.md with the packed tool.</summary>
 [Collection(InstalledTools.Name)]
 public sealed class TutorialTests(PackedTool packed)
 {
@@ -15,7 +15,7 @@ public sealed class TutorialTests(PackedTool packed)
         Assert.SkipUnless(HasPython(), "python3 is not installed.");
         var blocks = TutorialBlock.Read(
             await File.ReadAllTextAsync(
-                Repository.PathOf("docs/start/tutorial.md"),
+                Repository.PathOf("docs/start/tutorial-python.md"),
                 TestContext.Current.CancellationToken
             )
         );
