@@ -9,6 +9,13 @@ public sealed partial class LimitsTests
     private const BindingFlags Any =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
 
+    private static readonly string[] Pages =
+    [
+        "docs/reference/limits.md",
+        "docs/internals/membership.md",
+        "docs/internals/schedulers.md",
+    ];
+
     private static readonly Assembly[] Assemblies =
     [
         .. new[]
@@ -30,7 +37,7 @@ public sealed partial class LimitsTests
         get
         {
             var rows = new TheoryData<string, long>();
-            foreach (Match row in Row().Matches(Repository.Text("docs/reference/limits.md")))
+            foreach (var row in Pages.SelectMany(page => Row().Matches(Repository.Text(page))))
             {
                 rows.Add(
                     row.Groups[1].Value,

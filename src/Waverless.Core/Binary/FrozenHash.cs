@@ -2,7 +2,7 @@ namespace Waverless.Binary;
 
 /// <summary>
 /// The hash function for placement. It must never change, because nodes of different builds and
-/// platforms have to get the same results. Test vectors are in docs/guides/scheduling.md. The function
+/// platforms have to get the same results. Test vectors are in docs/internals/schedulers.md. The function
 /// does not protect against deliberate collisions.
 /// </summary>
 internal static class FrozenHash

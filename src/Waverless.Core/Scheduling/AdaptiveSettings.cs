@@ -2,7 +2,7 @@ namespace Waverless.Scheduling;
 
 /// <summary>
 /// Assumptions and weights of <see cref="AdaptiveScheduler"/>. The values are results of the
-/// simulation in docs/guides/scheduling.md.
+/// simulation in docs/internals/schedulers.md.
 /// </summary>
 internal sealed record AdaptiveSettings
 {

@@ -6,7 +6,7 @@ namespace Waverless.Scheduling;
 
 public sealed class FrozenHashTests
 {
-    // These values are published in docs/guides/scheduling.md, and were calculated by an independent
+    // These values are published in docs/internals/schedulers.md, and were calculated by an independent
     // implementation.
     [Theory]
     [InlineData("", 0xC3817C016BA4FF30)]
