@@ -20,7 +20,7 @@ public sealed record Mail(string To, string Text);
 internal sealed partial class ShopJson : JsonSerializerContext;
 
 [Functions("shop", Json = typeof(ShopJson))]
-public sealed class ShopFunctions(PriceList prices, OrderNumbers numbers)
+public sealed partial class ShopFunctions(PriceList prices, OrderNumbers numbers)
 {
     // POST /shop/place_order. The request and the response are JSON.
     [HttpTrigger(HttpVerb.Post), Writes("order_{}"), Sends("send_mail")]
@@ -36,7 +36,10 @@ public sealed class ShopFunctions(PriceList prices, OrderNumbers numbers)
         );
         return order;
     }
+}
 
+public sealed partial class ShopFunctions
+{
     // Starts after each write to a key such as order_7. The parameter id is then 7.
     [KvTrigger("order_{id}"), Reads("total"), Writes("total"), Writes("bill_{}")]
     public async Task BillAsync(int id, KvKey key, FunctionContext context)

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore;
 using Waverless.EndToEnd.Endpoints;
 using Waverless.Hosting;
@@ -87,7 +88,7 @@ public sealed class EndpointsGuide
                 "films/store",
                 (int id, Stream body, FunctionContext context) =>
                     context.SetBlobAsync($"film_{id}", body),
-                f => f.Http(Apps.HttpVerb.Put, "{id:int}").Writes("film_{}").Body(1 << 30)
+                f => f.Http(HttpVerb.Put, "{id:int}").Writes("film_{}").Body(1 << 30)
             )
             .AddFunction("films/countdown", Countdown);
     }

@@ -35,10 +35,9 @@ public sealed class EntitiesGuide
         var later = store.Query<Booking>().Where(Booking.By.Start >= monday);
         var count = await later.CountAsync();
         var first = await later.FirstOrDefaultAsync();
-        await foreach (var one in later.Where(Booking.By.Start < monday.AddDays(7)).AllAsync())
-        {
-            Assert.Equal(first, one);
-        }
+        var week = await later.Where(Booking.By.Start < monday.AddDays(7)).AllAsync().ToListAsync();
+
+        Assert.Equal(first, Assert.Single(week));
 
         Assert.Equal(1, count);
         await store.UpdateAsync(Booking.KeyOf(booking.Id), old => old with { Room = "3" });
@@ -67,8 +66,9 @@ public sealed class EntitiesGuide
     public async Task Stored_entities_are_migrated()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless.AddMigration<Guest>("hotel")
-        );
+        {
+            waverless.AddMigration<Guest>("hotel");
+        });
         var store = host.Store("hotel");
         var id = Guid.NewGuid();
         await store.SaveAsync(new GuestV1(id, "Ann Smith"));
@@ -79,8 +79,10 @@ public sealed class EntitiesGuide
     public async Task Functions_use_entities_in_their_transaction()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless.BuildIndexes<Booking>("hotel").AddHotelFunctions()
-        );
+        {
+            waverless.BuildIndexes<Booking>("hotel");
+            waverless.AddHotelFunctions();
+        });
         var store = host.Store("hotel");
         await store.SetTextAsync("wish_2", "Ann");
         Assert.Equal("Ann", await host.TextAsync("hotel", "answer_2"));

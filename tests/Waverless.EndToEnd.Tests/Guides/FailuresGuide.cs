@@ -48,18 +48,18 @@ public sealed class FailuresGuide
     public async Task A_function_handles_the_failures_of_another()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless
-                .AddFunction(
-                    "shop/mail",
-                    MailAsync,
-                    f => f.OnSet("order_{}").Writes("mailed_{}").Retry(attempts: 1)
-                )
-                .AddFunction(
-                    "shop/alert",
-                    AlertAsync,
-                    f => f.OnDeadLetter("mail").Writes("alert_{*}")
-                )
-        );
+        {
+            waverless.AddFunction(
+                "shop/mail",
+                MailAsync,
+                f => f.OnSet("order_{}").Writes("mailed_{}").Retry(attempts: 1)
+            );
+            waverless.AddFunction(
+                "shop/alert",
+                AlertAsync,
+                f => f.OnDeadLetter("mail").Writes("alert_{*}")
+            );
+        });
         await host.Store("shop").SetTextAsync("order_1", "tea");
 
         Assert.Equal(

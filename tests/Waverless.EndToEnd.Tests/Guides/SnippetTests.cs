@@ -46,6 +46,28 @@ public sealed partial class SnippetTests
         );
 
     [Theory]
+    [MemberData(nameof(CSharp))]
+    public void A_snippet_starts_at_the_margin_and_is_complete(
+        string guide,
+        int line,
+        string snippet
+    )
+    {
+        var place = $"{guide}({line})";
+        var code = Comment().Replace(snippet, "").TrimEnd();
+
+        Assert.False(
+            snippet[0] is ' ' or '.' or '(',
+            $"{place} is indented or starts in a statement."
+        );
+        Assert.True(code[^1] is ';' or '}', $"{place} ends in a statement.");
+        Assert.True(
+            code.AsSpan().Count('{') == code.AsSpan().Count('}'),
+            $"{place} has an open block."
+        );
+    }
+
+    [Theory]
     [MemberData(nameof(Yaml))]
     public void A_snippet_of_a_manifest_loads(string guide, int line, string snippet)
     {
@@ -116,4 +138,7 @@ public sealed partial class SnippetTests
 
     [GeneratedRegex(@"\s+")]
     private static partial Regex Blank();
+
+    [GeneratedRegex(@"\s// .*")]
+    private static partial Regex Comment();
 }

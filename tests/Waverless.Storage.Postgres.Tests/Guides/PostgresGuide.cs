@@ -14,7 +14,7 @@ public sealed class PostgresGuide
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverless(waverless =>
-            waverless.UsePostgres("Host=db;Username=app;Password=...;Database=app").AddApps("apps")
+            waverless.UsePostgres("Host=db;Username=app;Password=...;Database=app")
         );
         Assert.Contains(builder.Services, service => service.ServiceType == typeof(Nodes.Node));
     }
@@ -26,27 +26,27 @@ public sealed class PostgresGuide
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var confirmed = new TaskCompletionSource<string>();
         builder.Services.AddWaverless(waverless =>
-            waverless
-                .UsePostgres(connectionString)
-                .AddFunction(
-                    "shop/order",
-                    async (Order order, FunctionContext context, NpgsqlTransaction sql) =>
-                    {
-                        await using var insert = new NpgsqlCommand(
-                            "INSERT INTO orders (id, item) VALUES ($1, $2)",
-                            sql.Connection,
-                            sql
-                        );
-                        insert.Parameters.Add(new() { Value = order.Id });
-                        insert.Parameters.Add(new() { Value = order.Item });
-                        await insert.ExecuteNonQueryAsync();
+        {
+            waverless.UsePostgres(connectionString);
+            waverless.AddFunction(
+                "shop/order",
+                async (Order order, FunctionContext context, NpgsqlTransaction sql) =>
+                {
+                    await using var insert = new NpgsqlCommand(
+                        "INSERT INTO orders (id, item) VALUES ($1, $2)",
+                        sql.Connection,
+                        sql
+                    );
+                    insert.Parameters.Add(new() { Value = order.Id });
+                    insert.Parameters.Add(new() { Value = order.Item });
+                    await insert.ExecuteNonQueryAsync();
 
-                        // Sent if and only if the row is there.
-                        await context.EnqueueJsonAsync("mail/confirm", order);
-                    },
-                    f => f.Post().Sends("mail/confirm")
-                )
-        );
+                    // Sent if and only if the row is there.
+                    await context.EnqueueJsonAsync("mail/confirm", order);
+                },
+                f => f.Post().Sends("mail/confirm")
+            );
+        });
         builder.Services.AddWaverless(waverless =>
             waverless.AddFunction(
                 "mail/confirm",

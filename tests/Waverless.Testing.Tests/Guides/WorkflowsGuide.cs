@@ -63,14 +63,15 @@ public sealed class WorkflowsGuide
     public async Task New_workflows_begin_with_the_current_version()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
             waverless.AddWorkflow(
                 "claims/approve",
                 (WorkflowContext flow, Claim claim) =>
                     flow.Version(2) == 1
                         ? ApproveAsync(flow, claim)
                         : CheckAndApproveAsync(flow, claim)
-            )
-        );
+            );
+        });
 
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         var id = await workflows.StartAsync("claims/approve", new Claim("17", 100));
