@@ -199,9 +199,10 @@ public sealed class DiagnosticTests
     [Fact]
     public void Every_rule_is_documented()
     {
-        var guide = File.ReadAllText(
-            Path.Combine(SnapshotTests.SourceFolder, "../../../docs/guides/delegates.md")
-        );
+        var folder = Path.Combine(SnapshotTests.SourceFolder, "../../../docs/guides");
+        var guide =
+            File.ReadAllText(Path.Combine(folder, "delegates.md"))
+            + File.ReadAllText(Path.Combine(folder, "workflows.md"));
         Assert.All(
             typeof(Rules).GetFields(),
             field =>
