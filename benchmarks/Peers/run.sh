@@ -1,0 +1,304 @@
+#!/bin/bash
+# Measures Waverless beside other products. See README.md.
+#   run.sh                   builds Waverless and the hosts that are missing, and measures
+#   run.sh build [NAME...]   only builds. A host that is named is always built again
+#   run.sh measure           only measures
+set -u
+shopt -s extglob nullglob
+here=$(cd "$(dirname "$0")" && pwd)
+WORK=$(realpath -m "${WORK:-${TMPDIR:-/tmp}/waverless-peers}")
+PORT=${PORT:-26000} # uses PORT to PORT + 99, on loopback
+PGBIN=${PGBIN:-$(pg_config --bindir)}
+TEMPORAL=${TEMPORAL:-temporal}
+ROUNDS=${ROUNDS:-3}
+BUDGET=${BUDGET:-480} # seconds; a round that would end later is left out
+SHRINK=${SHRINK:-1} # divides all sizes, for a smoke test
+ROWS=${ROWS:-start chain messages sql flow flows long fan calls spread hot locked} # also: beside
+FAST=${FAST-wl wl-disk wl-pg wolverine orleans npgsql} # up together, measured in turns
+SLOW=${SLOW-hangfire temporal}                         # they poll, so each runs alone, one round
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 TEMPORAL_VERSION_CHECK_DISABLED=1 LC_ALL=C
+data=$WORK/data raw=$WORK/raw.tsv
+declare -A pid port
+
+# Sets $FEED and $version. A version of its own keeps NuGet from using cached packages.
+pack() {
+  local found
+  if [ -z "${FEED:-}" ]; then
+    FEED=$WORK/feed
+    rm -rf "$FEED"
+    dotnet pack "$here/../../Waverless.sln" -c Release -v q -o "$FEED" -p:Version=99.0.0-peers || exit 1
+  fi
+  FEED=$(cd "$FEED" && pwd) || exit 1
+  found=("$FEED"/Waverless.Core.*.nupkg)
+  ((${#found[@]} == 1)) || { echo "$FEED must contain exactly one version of the packages." >&2; exit 1; }
+  version=${found[0]##*/Waverless.Core.} version=${version%.nupkg}
+  rm -rf "$WORK"/packages/waverless.*
+}
+
+# Builds in a copy, because Wolverine generates source files.
+build() (
+  local name names=("$@") project version cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
+  (($#)) || for name in $(printf '%s\n' ${FAST/wl-disk/wl} $SLOW | sort -u); do
+    [[ $name != wl* && -f $WORK/bin/$name/host.dll ]] || names+=("$name")
+  done
+  [[ " ${names[*]}" == *" wl"* ]] && pack
+  rm -rf "$WORK/src" && mkdir -p "$WORK/src" "$cache" && cp -r "$here"/. "$WORK/src" && cd "$WORK/src" || exit 1
+  for name in "${names[@]}"; do
+    project=("$name")
+    case $name in
+      wl | wl-pg)
+        project=(waverless -p:WaverlessVersion="$version" -p:RestoreAdditionalProjectSources="$FEED"
+          -p:RestorePackagesPath="$WORK/packages" -p:RestoreFallbackFolders="$cache")
+        [ "$name" = wl-pg ] && project+=(-p:Postgres=true)
+        ;;
+      wolverine) # generates its handlers ahead of time, as its manual recommends for production
+        (cd wolverine && ASPNETCORE_ENVIRONMENT=Development dotnet run -c Debug -- codegen write) || exit 1
+        ;;
+    esac
+    rm -rf "$WORK/bin/$name"
+    dotnet publish "${project[@]}" -v q -o "$WORK/bin/$name" || exit 1
+  done
+) >&2
+
+case ${1:-} in
+  build) build "${@:2}"; exit ;;
+  measure | '') ;;
+  *) echo "Usage: $0 [build [NAME...] | measure]" >&2; exit 2 ;;
+esac
+tools=(dotnet curl wrk "$PGBIN/initdb")
+[[ $SLOW == *temporal* ]] && tools+=("$TEMPORAL")
+for tool in "${tools[@]}"; do
+  command -v "$tool" >/dev/null || { echo "$tool is not installed. See $here/README.md." >&2; exit 1; }
+done
+(($#)) || build || exit 1
+SECONDS=0
+
+as_postgres() { if [ "$(id -u)" = 0 ]; then (cd / && runuser -u postgres -- "$@"); else "$@"; fi; }
+sql() { "$PGBIN/psql" -qAt -h 127.0.0.1 -p "$PORT" -U postgres "$@"; }
+now() { echo $((${EPOCHREALTIME/./} / 1000)); }
+record() { printf '%s\t%s\t%s\t%s\n' "$1" "$2" "$3" "${4:-}" >>"$raw"; }
+wanted() { [[ " $ROWS " == *" $1 "* ]]; }
+bench() { curl -s -X POST "http://127.0.0.1:${port[$1]}/bench/$2?n=$3" || echo FAILED:connection; }
+stop() { local name; for name; do [ "${pid[$name]:-}" ] && kill "${pid[$name]}" && wait "${pid[$name]}"; unset "pid[$name]"; done 2>/dev/null; }
+cleanup() {
+  stop $FAST $SLOW temporal-server
+  as_postgres "$PGBIN/pg_ctl" -s -D "$data/pg" -m immediate stop
+}
+
+# Starts a host and waits for the response to its first deposit. Sets $took.
+start() {
+  local name=$1 began
+  began=$(now)
+  if [ "$name" = temporal ]; then
+    "$TEMPORAL" server start-dev --headless --ip 127.0.0.1 --port $((port[$name] + 1)) \
+      --http-port $((port[$name] + 2)) --metrics-port $((port[$name] + 3)) -f "$data/temporal.db" \
+      --sqlite-pragma journal_mode=WAL --sqlite-pragma synchronous=FULL \
+      --dynamic-config-value frontend.enableServerVersionCheck=false \
+      --dynamic-config-value history.transferProcessorMaxPollRPS=1000 \
+      --dynamic-config-value system.enableActivityEagerExecution=true >>"$data/temporal-server.log" 2>&1 &
+    pid[temporal-server]=$!
+    until "$TEMPORAL" operator namespace describe -n default --address 127.0.0.1:$((port[$name] + 1)) &>/dev/null; do
+      (($(now) - began > 60000)) && { echo "the Temporal server did not start" >&2; exit 1; }
+      sleep 0.1
+    done
+    began=$(now)
+  fi
+  (
+    cd "$WORK/bin/${name/wl-disk/wl}" || exit 1
+    export BENCH_PORT=$((port[$name] + 1)) Logging__LogLevel__Default=Warning
+    # All products get the settings that Waverless uses for its own connections.
+    export BENCH_DB="Host=127.0.0.1;Port=$PORT;Username=postgres;Database=${name/-/_};Max Auto Prepare=50;Auto Prepare Min Usages=2;No Reset On Close=true"
+    export Waverless__DataFolder=$data/$name
+    [ "$name" = wl-disk ] && export Waverless__Durability=Disk
+    [[ $name == wl-pg* ]] && export Waverless__Postgres__Address=127.0.0.1:$BENCH_PORT
+    ASPNETCORE_URLS=http://127.0.0.1:${port[$name]} exec dotnet host.dll
+  ) >>"$data/$name.log" 2>&1 &
+  pid[$name]=$!
+  until (: <>"/dev/tcp/127.0.0.1/${port[$name]}") 2>/dev/null &&
+    curl -sf -o /dev/null --json '{"amount":0}' "http://127.0.0.1:${port[$name]}/accounts/0"; do
+    kill -0 "${pid[$name]}" && (($(now) - began < 90000)) || { echo "$name did not start: $data/$name.log" >&2; exit 1; }
+    sleep 0.01
+  done
+  took=$(($(now) - began))
+}
+
+# The first start creates the tables. The second start, on these tables, is measured.
+prepare() {
+  local name=$1 bin=$WORK/bin/${1/wl-disk/wl} all
+  sql -c "create database ${name/-/_}" && sql -d "${name/-/_}" -f "$here/schema.sql"
+  start "$name"
+  wanted start || return
+  record first "$name" "$took"
+  stop "$name" temporal-server
+  start "$name"
+  record start "$name" "$took"
+  all=$(du -sk "$bin" | cut -f1)
+  record size "$name" $((all / 1024))
+  record size-x64 "$name" $(((all - $(du -skc /dev/null "$bin"/runtimes/!(linux-x64|linux|unix) | tail -1 | cut -f1)) / 1024))
+}
+memory() {
+  local name
+  wanted start && sleep 2 || return
+  for name; do
+    record memory "$name" "$(cat /proc/${pid[$name]}/status ${pid[temporal-server]:+/proc/${pid[temporal-server]}/status} |
+      awk '/VmRSS/ { kb += $2 } END { print kb / 1024 }')"
+  done
+}
+
+size() { # of row $2 for product $1: a count, or seconds
+  local n
+  case $1/$2 in
+    */long | */fan | */calls) n=1000 ;;
+    */spread | */hot | */locked | */beside) n=2 ;;
+    temporal/chain | hangfire/chain) n=1 ;;
+    temporal/flow | hangfire/flow) n=5 ;;
+    temporal/flows | hangfire/flows) n=64 ;;
+    temporal/messages) n=128 ;;
+    hangfire/messages) n=640 ;;
+    */chain) n=5 ;;
+    */messages) n=20000 ;;
+    */sql) n=5000 ;;
+    */flow) n=51 ;;
+    wl/flows | wl-disk/flows) n=3000 ;;
+    wl-pg*/flows) n=1500 ;;
+    */flows) n=256 ;;
+  esac
+  echo $(((n + $3 * SHRINK - 1) / ($3 * SHRINK)))
+}
+ticks() { # processor time so far: of the host, and of the whole machine
+  awk 'NR == 1 { host = $14 + $15 } /^cpu / { print host, $2 + $3 + $4 + $7 + $8 }' "/proc/${pid[$1]}/stat" /proc/stat
+}
+
+post() { # post PRODUCT CONNECTIONS SECONDS PATH KEYS
+  wrk -t1 -c"$2" -d"$3s" --timeout 10s -s "$here/post.lua" "http://127.0.0.1:${port[$1]}" -- "$4" "$5" | grep RESULT
+}
+
+# measure PRODUCT ROW DIVISOR [warm-up]
+measure() {
+  value=-
+  local name=$1 row=${4:+warm-}$2 n began host0 all0 host1 all1 ok seconds p99 max errors drain hot
+  n=$(size "$1" "$2" "$3")
+  case $name/$2 in temporal/spread | temporal/hot | temporal/beside | hangfire/long) return ;; wl*/locked) ;; */locked) return ;; esac
+  [[ $2 =~ spread|hot|locked|beside ]] && bench "$name" mark 0 >/dev/null
+  read -r host0 all0 < <(ticks "$name")
+  began=$(now)
+  case $2 in
+    spread | hot | locked)
+      read -r _ ok seconds p99 max errors < <(post "$name" 64 "$n" \
+        "$([ "$2" = locked ] && echo /locked/ || echo /accounts/)" "$([ "$2" = spread ] && echo 10000 || echo 1)")
+      drain=$(bench "$name" drain "$ok")
+      value=$drain
+      [[ $drain == FAILED* ]] || value=$(awk "BEGIN { print $ok / $seconds }")
+      record "$row-done" "$name" "$(awk "BEGIN { print $ok / ($seconds + ${drain/FAILED*/1e12} / 1000) }")"
+      record "$row-p99" "$name" "$p99" "max=${max}ms"
+      record errors "$name" "$errors" "$row"
+      n=$ok
+      ;;
+    beside) # 16 connections spread over all keys, while 48 others use one key
+      post "$name" 48 "$n" /accounts/ 1 >"$data/beside" &
+      hot=$!
+      read -r _ ok seconds p99 max errors < <(post "$name" 16 "$n" /accounts/ 10000)
+      wait "$hot"
+      value=$(bench "$name" drain $((ok + $(cut -d' ' -f2 "$data/beside"))))
+      [[ $value == FAILED* ]] || value=$(awk "BEGIN { print $ok / $seconds }")
+      record "$row-p99" "$name" "$p99" "max=${max}ms hot: $(<"$data/beside")"
+      record errors "$name" "$errors" "$row"
+      ;;
+    *) value=$(bench "$name" "$2" "$n") ;;
+  esac
+  read -r host1 all1 < <(ticks "$name")
+  record "$row" "$name" "$value" "n=$n wall=$(($(now) - began))ms host-cpu=$(((host1 - host0) * 10))ms machine-cpu=$(((all1 - all0) * 10))ms"
+}
+
+group() { # group ROUNDS PRODUCT...
+  local rounds=$1 names=("${@:2}") name row round since lasted=0
+  for name in "${names[@]}"; do prepare "$name"; done
+  memory "${names[@]}"
+  for name in "${names[@]}"; do record seed "$name" "$(bench "$name" seed 10000)"; done
+  for row in ${ROWS/start/}; do
+    for name in "${names[@]}"; do # at least 0.6 s, for the JIT compiler
+      since=$(now)
+      while measure "$name" "$row" 8 warm-up; [ "$value" != - ] && (($(now) - since < 600)); do :; done
+    done
+  done
+  for round in $(seq "$rounds"); do
+    ((round > 1 && SECONDS + lasted > BUDGET)) && break
+    since=$SECONDS
+    for row in ${ROWS/start/}; do
+      for name in "${names[@]}"; do measure "$name" "$row" 1; done
+    done
+    names=("${names[@]:1}" "${names[0]}") lasted=$((SECONDS - since)) completed=$round
+  done
+  stop "${names[@]}" temporal-server
+}
+
+table() {
+  sort -s -t $'\t' -k3,3g "$raw" | awk -F '\t' -v names="$FAST $SLOW" '
+    $3 ~ /^FAILED/ || $3 == "" { failed[$1, $2] = 1; failures++ }
+    $1 == "errors" { errors[$2] += $3; failures += $3; next }
+    { seen[$1]; values[$1, $2, ++count[$1, $2]] = $3 }
+    function line(row, title,   i, k, v, text) {
+      text = sprintf("| %-42s |", title)
+      for (i = 1; i <= columns; i++) {
+        k = count[row, name[i]]
+        v = k ? values[row, name[i], int((k + 1) / 2)] : "-"
+        if (v != "-") v = sprintf(v < 10 ? "%.2f" : v < 100 ? "%.1f" : "%.0f", k % 2 ? v : (v + values[row, name[i], k / 2 + 1]) / 2)
+        text = text sprintf(" %9s |", row == "" ? name[i] : row == "errors" ? errors[name[i]] + 0 : failed[row, name[i]] ? "FAILED" : v)
+      }
+      if (row == "" || row == "errors" || row in seen) print text
+    }
+    END {
+      columns = split(names, name, " ")
+      line("", "median of the rounds")
+      for (i = 0; i <= columns; i++) printf "|---"
+      print "|"
+      line("chain", "chain of 100 hops, ms")
+      line("messages", "messages/s")
+      line("sql", "messages/s, own SQL row")
+      line("flow", "workflow of 10 steps, ms")
+      line("flows", "workflows/s, 64 at once")
+      line("long", "workflow of 1,000 steps, ms")
+      line("fan", "fan-out to 1,000 steps, ms")
+      line("calls", "fan-out to 1,000 handlers, ms")
+      split("spread hot locked", http, " "); split("10,000 keys;one key;one key, LockAsync", titles, ";")
+      for (h = 1; h <= 3; h++) {
+        line(http[h], "POST, " titles[h] ", requests/s")
+        line(http[h] "-done", "  until their messages are handled, /s")
+        line(http[h] "-p99", "  p99, ms")
+      }
+      line("beside", "POST, other keys beside a hot one, /s")
+      line("beside-p99", "  p99, ms")
+      line("errors", "HTTP errors")
+      line("first", "first start to first response, ms")
+      line("start", "restart to first response, ms")
+      line("memory", "idle memory (RSS), MiB")
+      line("size", "dotnet publish, MiB")
+      line("size-x64", "  only the files for linux-x64, MiB")
+      exit failures > 0
+    }'
+}
+
+[ -d "$WORK/bin" ] || { echo "Run '$0 build' first." >&2; exit 1; }
+rm -rf "$data" "$raw" && mkdir -p "$data/pg" || exit 1
+[ "$(id -u)" = 0 ] && chown postgres "$data/pg"
+next=$PORT
+for name in $FAST $SLOW; do port[$name]=$((next += 10)); done
+trap cleanup EXIT
+as_postgres "$PGBIN/initdb" -A trust -U postgres -E UTF8 --no-locale -D "$data/pg" >/dev/null || exit 1
+as_postgres "$PGBIN/pg_ctl" -s -w -D "$data/pg" -l "$data/pg/log" -o "-p $PORT -c listen_addresses=127.0.0.1 -k '' \
+  -c fsync=on -c synchronous_commit=on -c max_connections=500 -c shared_buffers=512MB -c max_wal_size=8GB -c checkpoint_timeout=30min \
+  ${PG_OPTIONS:-}" start || exit 1
+for slow in $SLOW; do group 1 "$slow"; done
+[ "$FAST" ] && group "$ROUNDS" $FAST
+echo "ROWS='$ROWS' FAST='$FAST' SLOW='$SLOW' ROUNDS=$ROUNDS BUDGET=$BUDGET SHRINK=$SHRINK" \
+  "${PG_OPTIONS:+PG_OPTIONS='$PG_OPTIONS' }benchmarks/Peers/run.sh"
+echo "$(nproc) cores ($(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)), $(. /etc/os-release && echo "$PRETTY_NAME")," \
+  ".NET SDK $(dotnet --version), $("$PGBIN/postgres" --version)"
+[[ $SLOW == *temporal* ]] && "$TEMPORAL" --version
+echo
+table
+status=$?
+grep -cE '^(warn|fail|crit):' "$data"/*.log /dev/null | grep -v ':0$' | sed 's/^/warnings and errors in /' >&2
+printf '\nRounds: %s (1 for SLOW). Duration: %s s.\n' "$completed" "$SECONDS"
+echo "Each measurement: $raw" >&2
+exit $status
