@@ -35,7 +35,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
             StringComparison.Ordinal
         );
         Assert.Contains("/_waverless\n", _first.Log, StringComparison.Ordinal);
-        Assert.Contains($"no apps in '{_first.Folder}/apps'", _first.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("warn", _first.Log, StringComparison.Ordinal);
     }
 
     [FullRunFact]
@@ -101,6 +101,13 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
     [FullRunFact]
     public async Task A_published_host_keeps_its_data_when_it_is_updated()
     {
+        var program = Path.Combine(_first.Folder, "Program.cs");
+        var code = await File.ReadAllTextAsync(program);
+        const string WithApps = """.AddApps("apps").AddApps("missing").AddFunction(""";
+        await File.WriteAllTextAsync(
+            program,
+            code.Replace(".AddFunction(", WithApps, StringComparison.Ordinal)
+        );
         CopyApp("fn2");
         AddSources("words");
         var site = Path.Combine(_first.Feed.Folder, "site");
@@ -112,6 +119,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
 
         await using (var host = await StartAsync(site))
         {
+            Assert.Contains($"no apps in '{site}/missing'", host.Output, StringComparison.Ordinal);
             await DeployAsync(host.Client, "uploaded", "longchain");
             using var value = new StringContent("mine");
             using var kept = await host.Client.PutAsync($"{Api}kv/hello/value?key=note", value);

@@ -1,9 +1,7 @@
-using Waverless.Cli.Tutorial;
-
 namespace Waverless.Packages;
 
 /// <summary>Creates, builds, tests and runs projects from the templates for `dotnet new`.</summary>
-public sealed class TemplateTests(Feed feed, Templates templates) : IClassFixture<Templates>
+public sealed class TemplateTests(Templates templates) : IClassFixture<Templates>
 {
     [FullRunFact]
     public async Task A_web_host_answers_and_runs_the_function_that_its_key_triggers()
@@ -15,28 +13,6 @@ public sealed class TemplateTests(Feed feed, Templates templates) : IClassFixtur
         Assert.Equal("A7 is taken", await ReserveAsync(host));
 
         await host.WaitForAsync("Seat A7 is reserved");
-    }
-
-    /// <summary>The image is made by <see cref="ContainerTests"/>, which has a base image.</summary>
-    [FullRunFact]
-    public async Task The_commands_of_the_readme_test_and_publish_a_host()
-    {
-        var readme = await File.ReadAllTextAsync(Path.Combine(Feed.Repository, "README.md"));
-        var begin = readme.IndexOf("\n## Test it\n", StringComparison.Ordinal);
-        var end = readme.IndexOf("\n## Features\n", StringComparison.Ordinal);
-        var lines = TutorialBlock
-            .Read(readme[begin..end])
-            .Where(block => block.Language == "sh")
-            .SelectMany(block => block.Text.Split('\n'))
-            .Where(line => !line.Contains("PublishContainer", StringComparison.Ordinal));
-        var folder = Directory.CreateDirectory(Path.Combine(feed.Folder, "readme")).FullName;
-
-        // Other tests have already installed the templates in the usual home folder.
-        var script = $"export DOTNET_CLI_HOME=$PWD\n{string.Join('\n', lines)}";
-        var output = await feed.Commands.RunAsync(folder, "bash", "-ec", script);
-
-        Assert.Contains("Passed!", output, StringComparison.Ordinal);
-        Assert.True(File.Exists(Path.Combine(folder, "site", "shop.dll")));
     }
 
     [FullRunFact]

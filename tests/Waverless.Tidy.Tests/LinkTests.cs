@@ -30,6 +30,18 @@ public sealed partial class LinkTests
         );
     }
 
+    [Theory]
+    [InlineData("docs/README.md")]
+    [InlineData("docs/toc.yml")]
+    public void The_index_lists_every_page_of_the_manual(string index) =>
+        Assert.Empty(
+            from folder in Directory.EnumerateDirectories(Path.Combine(Repository.Root, "docs"))
+            from file in Directory.EnumerateFiles(folder, "*.md")
+            let page = $"{Path.GetFileName(folder)}/{Path.GetFileName(file)}"
+            where !Repository.Text(index).Contains(page, StringComparison.Ordinal)
+            select page
+        );
+
     private static bool IsThere(string file, string? anchor) =>
         anchor is null || !file.EndsWith(".md", StringComparison.Ordinal)
             ? Path.Exists(file)

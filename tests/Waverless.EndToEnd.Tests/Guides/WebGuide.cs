@@ -149,9 +149,7 @@ public sealed class WebGuide : IDisposable
     {
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddWaverless(waverless =>
-            waverless
-                .AddFunction("hello/greet", (string name) => $"hello {name}") // POST /hello/greet
-                .AddApps("apps") // folders with an app.yaml, or zips
+            waverless.AddFunction("hello/greet", (string name) => $"hello {name}")
         );
         var app = builder.Build();
         app.MapWaverless();
@@ -231,13 +229,6 @@ public sealed class WebGuide : IDisposable
 
     private async Task RunAsync(Action<string[]> program, Func<HttpClient, Task> check)
     {
-        var app = Path.Combine(_folder.FullName, "apps", "fn2");
-        Directory.CreateDirectory(app);
-        foreach (var file in Directory.EnumerateFiles(TestApps.Sample("fn2")))
-        {
-            File.Copy(file, Path.Combine(app, Path.GetFileName(file)));
-        }
-
         var running = Task.Factory.StartNew(
             () => program(["--contentRoot", _folder.FullName]),
             TestContext.Current.CancellationToken,
