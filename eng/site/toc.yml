@@ -1,0 +1,6 @@
+- name: Manual
+  href: ../../docs/
+- name: API
+  href: ../../artifacts/site-input/api/
+- name: Changelog
+  href: ../../CHANGELOG.md
