@@ -33,11 +33,16 @@ public sealed class DependencyTests
         ["Waverless.Templates"] = [],
         ["Waverless.Testing"] = ["Waverless.Hosting"],
         ["Waverless.AspNetCore"] = ["Waverless.Hosting", "Waverless.Telemetry"],
-        ["Waverless.Cli"] =
+        ["Waverless.Experiments"] =
         [
             "Waverless.AspNetCore",
             "Waverless.Functions",
             "Waverless.Generators",
+        ],
+        ["Waverless.Cli"] =
+        [
+            "Waverless.AspNetCore",
+            "Waverless.Experiments",
             "Waverless.Storage.Postgres",
         ],
     };

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Cli.Experiments.Words;
+using Waverless.Experiments.Words;
 using Waverless.Invocations;
 
 namespace Scorecard.Rows;

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
-using Waverless.Cli.Bench.Costs;
-using Waverless.Cli.Bench.Load;
-using Waverless.Cli.Bench.Profiles;
-using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Commands;
+using Waverless.Experiments.Costs;
+using Waverless.Experiments.Load;
+using Waverless.Experiments.Profiles;
+using Waverless.Experiments.Results;
 
 namespace Waverless.Cli.Bench;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
-using Waverless.Cli.Bench.Load;
 using Waverless.Cli.Commands;
+using Waverless.Experiments.Load;
 
 namespace Waverless.Cli.Bench;
 

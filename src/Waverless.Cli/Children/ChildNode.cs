@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cli.Children.Cuts;
 using Waverless.Cli.Dev.Logs;
-using Waverless.Cli.Experiments.Clusters;
+using Waverless.Experiments;
 using Waverless.Nodes;
 using Waverless.Scheduling;
 

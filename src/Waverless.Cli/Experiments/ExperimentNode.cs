@@ -1,10 +1,11 @@
-using Waverless.Cli.Bench.Costs;
-using Waverless.Cli.Bench.Load;
-using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Children;
 using Waverless.Cli.Dev;
 using Waverless.Cli.Dev.Logs;
-using Waverless.Cli.Experiments.Workloads;
+using Waverless.Experiments;
+using Waverless.Experiments.Costs;
+using Waverless.Experiments.Load;
+using Waverless.Experiments.Results;
+using Waverless.Experiments.Workloads;
 
 namespace Waverless.Cli.Experiments;
 
@@ -126,9 +127,7 @@ internal sealed class ExperimentNode : IAsyncDisposable
         var text = await answer.Content.ReadAsStringAsync(ct);
         if (!answer.IsSuccessStatusCode || !text.Contains(expected, StringComparison.Ordinal))
         {
-            throw new ToolException(
-                ExitCode.Failed,
-                "wrong_answer",
+            throw new WrongResponseException(
                 $"{call.Url.PathAndQuery} returned status {(int)answer.StatusCode} and '{text}'; "
                     + $"expected a response with '{expected}'."
             );

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using Waverless.Cli.Bench;
-using Waverless.Cli.Bench.Load;
-using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Dev.Logs;
 using Waverless.Cli.Experiments.Clusters;
 using Waverless.Cli.Terminals;
+using Waverless.Experiments;
+using Waverless.Experiments.Load;
+using Waverless.Experiments.Results;
 
 namespace Waverless.Cli.Experiments;
 
@@ -86,6 +87,18 @@ internal static class ExperimentsCommand
     }
 
     private static async Task<ExitCode> RunAsync(CommandRun run, CancellationToken ct)
+    {
+        try
+        {
+            return await MeasureAsync(run, ct);
+        }
+        catch (WrongResponseException e)
+        {
+            throw new ToolException(ExitCode.Failed, "wrong_answer", e.Message);
+        }
+    }
+
+    private static async Task<ExitCode> MeasureAsync(CommandRun run, CancellationToken ct)
     {
         var (time, load) = (run.Terminal.Time, run.Get(Quick) ? Short : Full);
         var cluster = new ClusterOptions(run);

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
-using Waverless.Cli.Experiments.Workloads;
+using Waverless.Experiments.Workloads;
 
 namespace Waverless.Cli.Experiments;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Hosts;
 
 namespace Waverless.Cli.Bench;
@@ -24,7 +23,7 @@ public sealed class BenchCommandTests(ToolNode node) : IClassFixture<ToolNode>
         using var schema = JsonDocument.Parse(await File.ReadAllTextAsync(schemaFile, ct));
         Assert.Empty(new JsonSchema(schema.RootElement).Check(json.RootElement));
 
-        var file = await BenchFile.ReadAsync(path, ct);
+        var file = await ResultFiles.ReadAsync(path, ct);
         Assert.Equal([15, 30], file.Runs.Take(2).Select(run => run.Requests));
         Assert.Equal([0, 0, 0], file.Runs.Select(run => run.Errors));
         Assert.Equal("high", file.Runs[2].Label("load"));

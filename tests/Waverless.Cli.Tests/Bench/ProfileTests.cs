@@ -1,5 +1,5 @@
-using Waverless.Cli.Bench.Profiles;
 using Waverless.Cli.Hosts;
+using Waverless.Experiments.Profiles;
 
 namespace Waverless.Cli.Bench;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Waverless.Cli.Bench.Load;
+using Waverless.Experiments.Load;
 
 namespace Waverless.Cli.Bench;
 

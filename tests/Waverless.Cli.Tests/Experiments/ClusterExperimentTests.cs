@@ -1,10 +1,11 @@
 using System.Text.Json;
 using Waverless.Cli.Bench;
-using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Experiments.Clusters;
 using Waverless.Cli.Experiments.Networks;
-using Waverless.Cli.Experiments.Workloads;
 using Waverless.Cli.Hosts;
+using Waverless.Experiments.Networks;
+using Waverless.Experiments.Notes;
+using Waverless.Experiments.Results;
 
 namespace Waverless.Cli.Experiments;
 
@@ -148,6 +149,6 @@ public sealed class ClusterExperimentTests : IDisposable
         using var json = JsonDocument.Parse(await File.ReadAllTextAsync(path));
         using var schema = JsonDocument.Parse(await File.ReadAllTextAsync(schemaFile));
         Assert.Empty(new JsonSchema(schema.RootElement).Check(json.RootElement));
-        return (await BenchFile.ReadAsync(path, default)).Runs;
+        return (await ResultFiles.ReadAsync(path, default)).Runs;
     }
 }

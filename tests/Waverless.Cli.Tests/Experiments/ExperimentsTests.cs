@@ -1,5 +1,6 @@
-using Waverless.Cli.Bench.Load;
 using Waverless.Cli.Dev.Logs;
+using Waverless.Experiments;
+using Waverless.Experiments.Load;
 
 namespace Waverless.Cli.Experiments;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Waverless.Cli.Experiments.Networks;
+using Waverless.Experiments.Networks;
 
 namespace Waverless.Cli.Experiments;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Experiments.Networks;
+using Waverless.Experiments.Networks;
 using Waverless.Scheduling;
 
 namespace Waverless.Cli.Experiments.Clusters;

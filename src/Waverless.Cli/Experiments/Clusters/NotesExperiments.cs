@@ -1,11 +1,12 @@
 using System.Globalization;
 using Waverless.Cli.Bench;
-using Waverless.Cli.Bench.Load;
-using Waverless.Cli.Bench.Results;
 using Waverless.Cli.Dev.Logs;
 using Waverless.Cli.Experiments.Networks;
-using Waverless.Cli.Experiments.Workloads;
 using Waverless.Cli.Terminals;
+using Waverless.Experiments;
+using Waverless.Experiments.Load;
+using Waverless.Experiments.Notes;
+using Waverless.Experiments.Results;
 
 namespace Waverless.Cli.Experiments.Clusters;
 
@@ -19,7 +20,8 @@ internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
     private const int WarmUpCallers = 4;
 
     /// <summary>Measures one node under a low and a high load.</summary>
-    /// <exception cref="ToolException">The node did not start, or gave a wrong response.</exception>
+    /// <exception cref="ToolException">The node did not start.</exception>
+    /// <exception cref="WrongResponseException">A response was wrong.</exception>
     public async Task<List<BenchRun>> RunSingleAsync(LoadSettings load, CancellationToken ct)
     {
         await using var nodes = await NotesNodes.StartAsync(null, log, ct);
@@ -42,7 +44,8 @@ internal sealed class NotesExperiments(Terminal terminal, ILogSink log)
     }
 
     /// <summary>Measures each workload with each scheduler, in one cluster.</summary>
-    /// <exception cref="ToolException">A node did not start, or gave a wrong response.</exception>
+    /// <exception cref="ToolException">A node did not start.</exception>
+    /// <exception cref="WrongResponseException">A response was wrong.</exception>
     public async Task<List<BenchRun>> RunClusterAsync(
         ILimitedNetwork network,
         IReadOnlyList<string> schedulers,

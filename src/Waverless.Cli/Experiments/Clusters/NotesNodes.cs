@@ -1,12 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
-using Waverless.Cli.Bench.Costs;
-using Waverless.Cli.Bench.Load;
 using Waverless.Cli.Children;
 using Waverless.Cli.Dev;
 using Waverless.Cli.Dev.Clusters;
 using Waverless.Cli.Dev.Logs;
 using Waverless.Cli.Experiments.Networks;
+using Waverless.Experiments.Costs;
+using Waverless.Experiments.Load;
 using Waverless.Transport.Identity;
 
 namespace Waverless.Cli.Experiments.Clusters;

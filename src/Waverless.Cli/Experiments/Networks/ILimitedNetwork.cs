@@ -1,5 +1,6 @@
 using System.Net;
 using Waverless.Cli.Children;
+using Waverless.Experiments.Networks;
 
 namespace Waverless.Cli.Experiments.Networks;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Waverless.Cli.Children;
 using Waverless.Cli.Dev.Clusters;
+using Waverless.Experiments.Networks;
 using Waverless.Hosting.Threads;
 
 namespace Waverless.Cli.Experiments.Networks;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Waverless.Cli.Children;
+using Waverless.Experiments.Networks;
 
 namespace Waverless.Cli.Experiments.Networks;
 

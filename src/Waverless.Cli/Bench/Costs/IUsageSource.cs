@@ -1,8 +1,0 @@
-namespace Waverless.Cli.Bench.Costs;
-
-/// <summary>Reads the processor time and the memory that nodes use.</summary>
-internal interface IUsageSource
-{
-    /// <summary>Returns the current usage. Null if it is not available.</summary>
-    ValueTask<Usage?> ReadAsync(CancellationToken ct);
-}

@@ -1,9 +1,0 @@
-namespace Waverless.Cli.Experiments;
-
-/// <summary>Runtimes in which the workloads can run.</summary>
-internal enum FunctionKind
-{
-    Wasm,
-    Delegate,
-    Process,
-}
