@@ -21,6 +21,15 @@ internal sealed class Commands(params (string Name, string Value)[] environment)
         return said;
     }
 
+    /// <summary>Runs a command and returns its output. Fails if its exit code is 0.</summary>
+    public async Task<string> ExpectFailureAsync(string folder, params string[] words)
+    {
+        using var process = Start(folder, words, out var output);
+        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        Assert.True(process.ExitCode != 0, $"{string.Join(' ', words)} succeeded:\n{output()}");
+        return output();
+    }
+
     /// <summary>Starts a command.</summary>
     /// <param name="folder">Working directory.</param>
     /// <param name="words">Program and arguments.</param>

@@ -45,7 +45,7 @@ public sealed class Feed : IAsyncLifetime
     public string Version { get; } =
         string.Create(
             CultureInfo.InvariantCulture,
-            $"1.0.{TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()}"
+            $"999.0.{TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()}"
         );
 
     internal Commands Commands => CommandsWith(Path.Combine(Folder, "packages"));

@@ -49,6 +49,51 @@ public sealed partial class PackageTests
             }
         );
 
+    [FullRunFact]
+    public void Packages_depend_on_exactly_the_same_version_of_each_other()
+    {
+        var ranges = Packages()
+            .SelectMany(package =>
+            {
+                using var archive = ZipFile.OpenRead(package);
+                return XDocument
+                    .Parse(Read(archive, entry => entry.EndsWith(".nuspec")))
+                    .Descendants();
+            })
+            .Where(element => element.Attribute("id")?.Value.Split('.')[0] == "Waverless")
+            .Select(dependency => dependency.Attribute("version")!.Value);
+
+        Assert.Equal([$"[{_feed.Version}]"], ranges.Distinct());
+    }
+
+    /// <summary>The real packages pass the same validation when the feed is packed.</summary>
+    [FullRunFact]
+    public async Task Packing_fails_if_a_released_member_gets_an_optional_parameter()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(_feed.Folder, "broken")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "README.md"), "A breaking change.");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "WasmOptions.cs"),
+            "namespace Waverless.Wasm; public sealed record WasmOptions(int Added = 0);"
+        );
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "Waverless.Wasm.csproj"),
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <EngDirectory>{Feed.Repository}/eng/</EngDirectory>
+              </PropertyGroup>
+              <Import Project="$(EngDirectory)Packages.targets" />
+            </Project>
+            """
+        );
+
+        var output = await _feed.Commands.ExpectFailureAsync(folder, "dotnet", "pack");
+
+        Assert.Matches(@"error CP0002: .*WasmOptions\.WasmOptions\(\)", output);
+    }
+
     [FullRunTheory]
     [InlineData("Waverless.Storage", "RocksDB 11")]
     [InlineData("Waverless.Wasm", "Wasmtime 50")]
