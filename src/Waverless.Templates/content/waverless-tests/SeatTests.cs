@@ -1,5 +1,3 @@
-using Waverless.Testing;
-
 namespace Company.Tests;
 
 public sealed class SeatTests

@@ -1,5 +1,4 @@
 using HOST_NAMESPACE;
-using Waverless.Testing;
 
 namespace Company.Tests;
 

@@ -1,7 +1,3 @@
-using Waverless.Functions;
-using Waverless.Kv;
-using Waverless.Runtime;
-
 namespace Company.Worker;
 
 /// <summary>Measures the temperature, and logs each value.</summary>

@@ -1,7 +1,3 @@
-using Waverless.Apps;
-using Waverless.Functions;
-using Waverless.Runtime;
-
 namespace Company.Host;
 
 /// <summary>Reserves seats for 15 minutes.</summary>
