@@ -10,6 +10,10 @@ internal static class Run
     /// </summary>
     public static async Task<int> AllAsync(IEnumerable<IRow> rows, Options options)
     {
+        var arguments = string.Join(' ', Environment.GetCommandLineArgs()[1..]);
+        Console.WriteLine(
+            $"dotnet run -c Release --project benchmarks/Scorecard -- {arguments}".TrimEnd(' ', '-')
+        );
         Console.WriteLine(Machine.Describe());
         Print("row", "measured", "baseline", "ratio", "bar", "", "against");
         List<Line> lines = [];
