@@ -1,4 +1,6 @@
+using System.Text;
 using BenchmarkDotNet.Attributes;
+using BenchmarkDotNet.Configs;
 using Harness.Nodes;
 using Harness.Wasm;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,15 +9,17 @@ using Waverless.Invocations;
 namespace Waverless.Benchmarks;
 
 /// <summary>
-/// A call through <see cref="IFunctionInvoker"/>. Baseline: the C API of Wasmtime.
+/// A call through <see cref="IFunctionInvoker"/>. Baseline: the same code without a node.
 /// </summary>
-[MemoryDiagnoser]
+[MemoryDiagnoser, GroupBenchmarksBy(BenchmarkLogicalGroupRule.ByCategory)]
 public class InvocationBenchmarks
 {
     private readonly InvocationRequest _wasm = new(Guest.Address);
     private readonly InvocationRequest _delegate = new("hello/greet", Payload.FromText("bob"));
+    private readonly Func<string, string> _greet = name => $"hello {name}";
     private readonly TemporaryFolder _data = new();
     private BenchmarkNode _node = null!;
+    private IFunctionInvoker _invoker = null!;
     private RawEngine _engine = null!;
     private RawModule _module = null!;
 
@@ -24,11 +28,9 @@ public class InvocationBenchmarks
     {
         _node = await BenchmarkNode.StartAsync(
             _data.At("node"),
-            waverless =>
-                waverless
-                    .AddApps(Guest.Folder)
-                    .AddFunction("hello/greet", (string name) => $"hello {name}")
+            waverless => waverless.AddApps(Guest.Folder).AddFunction("hello/greet", _greet)
         );
+        _invoker = _node.Invoker;
         _engine = new RawEngine();
         _module = RawModule.Compile(_engine, Guest.Wasm, Guest.Export);
     }
@@ -42,12 +44,24 @@ public class InvocationBenchmarks
         _data.Dispose();
     }
 
-    [Benchmark(Baseline = true)]
-    public bool RawFreshInstance() => Guest.RunRaw(_module);
+    [Benchmark(Baseline = true), BenchmarkCategory("WebAssembly")]
+    public void RawFreshInstance() => Check.That(Guest.RunRaw(_module));
 
-    [Benchmark]
-    public ValueTask<InvocationResult> FreshWasm() => _node.Invoker.InvokeAsync(_wasm);
+    [Benchmark, BenchmarkCategory("WebAssembly")]
+    public async ValueTask FreshWasm() =>
+        Check.That(Guest.IsRight(await _invoker.InvokeAsync(_wasm)));
 
-    [Benchmark]
-    public ValueTask<InvocationResult> Delegate() => _node.Invoker.InvokeAsync(_delegate);
+    [Benchmark(Baseline = true), BenchmarkCategory(".NET")]
+    public void DirectCall()
+    {
+        var body = Encoding.UTF8.GetBytes(_greet(Encoding.UTF8.GetString("bob"u8)));
+        Check.That("hello bob"u8.SequenceEqual(body));
+    }
+
+    [Benchmark, BenchmarkCategory(".NET")]
+    public async ValueTask Delegate()
+    {
+        var result = await _invoker.InvokeAsync(_delegate);
+        Check.That("hello bob"u8.SequenceEqual(result.Body.Span));
+    }
 }

@@ -43,13 +43,14 @@ public class KvGetBenchmarks
     }
 
     [Benchmark(Baseline = true)]
-    public long BareRocksDb() => _bare.Get(NextKey(), _buffer);
+    public void BareRocksDb() => Check.That(_bare.Get(NextKey(), _buffer) == KvNode.ValueBytes);
 
     [Benchmark]
-    public ValueTask<KvRead> Get()
+    public async ValueTask Get()
     {
         _into.ResetWrittenCount();
-        return _store.GetAsync(new KvKey(NextKey()), _into);
+        await _store.GetAsync(new KvKey(NextKey()), _into);
+        Check.That(_into.WrittenCount == KvNode.ValueBytes);
     }
 
     private byte[] NextKey() => KvNode.Keys[_next++ % KeysUsed];

@@ -5,7 +5,7 @@ using Waverless.Kv;
 
 namespace Waverless.Benchmarks;
 
-/// <summary>A durable write of a 100-byte value. Baseline: RocksDB with the same records.</summary>
+/// <summary>A write of a 100-byte value. Baseline: RocksDB with the same records.</summary>
 [MemoryDiagnoser]
 public class KvPutBenchmarks
 {
@@ -49,11 +49,11 @@ public class KvPutBenchmarks
     public void BarePut() => _plain.Put(NextKey(), _value);
 
     [Benchmark]
-    public ValueTask<CommitResult> Put()
+    public async ValueTask Put()
     {
         _batch.Clear();
         _batch.Set(NextKey(), KvNode.Value.Span);
-        return _store.CommitAsync(_batch);
+        Check.That((await _store.CommitAsync(_batch)).IsCommitted);
     }
 
     private byte[] NextKey() => KvNode.Keys[_next++ % KeysUsed];

@@ -53,7 +53,7 @@ public class TriggerBenchmarks
         var expected = Volatile.Read(ref _landings) + 1;
         _batch.Clear();
         _batch.Set(_keys[_hops++ % KeysUsed], KvNode.Value.Span);
-        await _store.CommitAsync(_batch);
+        Check.That((await _store.CommitAsync(_batch)).IsCommitted);
         var wait = default(SpinWait);
         while (Volatile.Read(ref _landings) < expected)
         {

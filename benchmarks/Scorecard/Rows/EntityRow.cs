@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Harness.Nodes;
 using Waverless.Entities;
 using Waverless.Kv;
@@ -41,7 +40,7 @@ internal sealed class EntityRow : IRow
                     await store.SetJsonAsync(
                         $"plain_{call:D8}",
                         orders[call],
-                        EntityRowJson.Default.IndexedOrder
+                        OrderJson.Default.IndexedOrder
                     )
             );
         Task<double> QueryAsync() =>
@@ -89,7 +88,7 @@ internal sealed class EntityRow : IRow
         var page = await store.ScanAsync(range);
         foreach (var entry in page.Entries)
         {
-            _ = JsonSerializer.Deserialize(entry.Value.Span, EntityRowJson.Default.IndexedOrder);
+            _ = JsonSerializer.Deserialize(entry.Value.Span, OrderJson.Default.IndexedOrder);
         }
     }
 
@@ -112,15 +111,3 @@ internal sealed class EntityRow : IRow
             3.5m
         );
 }
-
-[Entity("order_{Id}")]
-internal sealed partial record IndexedOrder(
-    int Id,
-    [property: Index] string Group,
-    string Text,
-    decimal Price
-);
-
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-[JsonSerializable(typeof(IndexedOrder))]
-internal sealed partial class EntityRowJson : JsonSerializerContext;

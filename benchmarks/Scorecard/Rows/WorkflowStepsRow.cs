@@ -2,10 +2,6 @@ using System.Diagnostics;
 using Harness.Nodes;
 using Harness.Storage;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Hosting;
-using Waverless.Invocations;
-using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Storage;
 using Waverless.Workflows;
 
@@ -17,11 +13,11 @@ namespace Scorecard.Rows;
 /// </summary>
 internal sealed class WorkflowStepsRow(StorageDurability durability) : IRow
 {
-    private const int Steps = 10;
+    private const int Steps = StepChains.Steps;
     private const int Rounds = 21;
     private const int RoundRuns = 30;
 
-    private TaskCompletionSource _chainEnded = new();
+    private readonly StepChains _chains = new();
 
     public string Name => IsSynced ? "workflow-steps-disk" : "workflow-steps";
 
@@ -30,28 +26,18 @@ internal sealed class WorkflowStepsRow(StorageDurability durability) : IRow
     public async Task<IReadOnlyList<Line>> MeasureAsync()
     {
         using var data = new TemporaryFolder();
-        await using var node = await BenchmarkNode.StartAsync(data.At("node"), Add, durability);
+        await using var node = await BenchmarkNode.StartAsync(
+            data.At("node"),
+            _chains.Add,
+            durability
+        );
         using var bare = new BareRocks(data.At("bare"), IsSynced);
         var records = new CommitRecords("100"u8.ToArray(), "step");
         var workflows = node.Services.GetRequiredService<IWorkflows>();
-        var store = node.Store("flow");
+        var store = node.Store(StepChains.App);
         var errors = 0L;
-        async Task Workflow()
-        {
-            var id = await workflows.StartAsync("flow/steps", "0"u8.ToArray());
-            var ended = await workflows.WaitAsync("flow/steps", id);
-            errors += ended?.Result?.Text == $"{Steps}" ? 0 : 1;
-        }
-
-        async Task Hops()
-        {
-            _chainEnded = new TaskCompletionSource(
-                TaskCreationOptions.RunContinuationsAsynchronously
-            );
-            await store.EnqueueAsync("flow/hop", new byte[] { 1 });
-            await _chainEnded.Task;
-        }
-
+        async Task Workflow() => errors += await StepChains.RunWorkflowAsync(workflows) ? 0 : 1;
+        Task Hops() => _chains.RunMessagesAsync(store);
         Task Writes()
         {
             for (var step = 0; step < Steps; step++)
@@ -92,40 +78,5 @@ internal sealed class WorkflowStepsRow(StorageDurability durability) : IRow
         }
 
         return Comparison.Median(times);
-    }
-
-    private static async Task<int> CountAsync(WorkflowContext flow, int count)
-    {
-        for (var step = 0; step < Steps; step++)
-        {
-            count = await flow.Step("add", () => Task.FromResult(count + 1));
-        }
-
-        return count;
-    }
-
-    private void Add(IWaverlessBuilder waverless) =>
-        waverless
-            .AddWorkflow<int, int>("flow/steps", CountAsync)
-            .AddFunction(
-                "flow/hop",
-                HopAsync,
-                f => f.OnMessage().Writes("count").Sends("flow/hop")
-            );
-
-    private async ValueTask<InvocationResult> HopAsync(FunctionContext context)
-    {
-        var count = context.Payload.Bytes.FirstSpan[0];
-        await context.SetAsync("count", [count]);
-        if (count < Steps)
-        {
-            await context.EnqueueAsync("flow/hop", new[] { (byte)(count + 1) });
-        }
-        else
-        {
-            _chainEnded.SetResult();
-        }
-
-        return InvocationResult.Completed();
     }
 }
