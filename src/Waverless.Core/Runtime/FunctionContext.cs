@@ -1,8 +1,9 @@
 using System.Buffers;
+using System.Security.Claims;
 using System.Text.Json;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -30,17 +31,12 @@ namespace Waverless.Runtime;
 /// With <c>Commit(CommitMode.Immediate)</c>, each write is committed immediately.
 /// </para>
 /// </remarks>
-public sealed partial class FunctionContext
+public sealed class FunctionContext
 {
-    private readonly ManagedEnvironment _environment;
-    private readonly Invocation _call;
-    private readonly IInvocationHost _host;
-    private readonly CancellationToken _caller;
+    private InvocationResources _resources;
     private CallGate _gate;
-    private DeadlineSource? _deadline;
-    private IServiceScope? _scope;
     private KvBatch? _batch;
-    private bool _isReleased;
+    private List<KeyValuePair<string, string>>? _fieldErrors;
 
     internal FunctionContext(
         ManagedEnvironment environment,
@@ -49,33 +45,31 @@ public sealed partial class FunctionContext
         CancellationToken caller
     )
     {
-        _environment = environment;
-        _call = call;
-        _host = host;
+        _resources = new(environment, call, caller);
+        Host = host;
         ContentType = call.Function.ContentType;
-        _caller = caller;
         Payload = RequestInput.PayloadOf(call);
     }
 
     /// <summary>Address of the function.</summary>
-    public FunctionAddress Address => _call.Address;
+    public FunctionAddress Address => Call.Address;
 
     /// <summary>Kind of trigger that started the invocation.</summary>
-    public TriggerKind Trigger => _call.Trigger;
+    public TriggerKind Trigger => Call.Trigger;
 
     /// <summary>
     /// Key that was written or deleted. Null if the invocation was not started by a key event.
     /// </summary>
     public KvKey? Key =>
-        !_call.Trigger.IsKeyTrigger() ? default(KvKey?)
-        : _call.Event is { } cause ? new KvKey(cause.Key)
-        : new KvKey(_call.Payload.Bytes.ToArray());
+        !Call.Trigger.IsKeyTrigger() ? default(KvKey?)
+        : Call.Event is { } cause ? new KvKey(cause.Key)
+        : new KvKey(Call.Payload.Bytes.ToArray());
 
     /// <summary>
     /// Scheduled time of the timer. Null if the invocation was not started by a timer.
     /// </summary>
     public TimerFiring? Timer =>
-        _call is { Trigger: TriggerKind.Timer, Event: { } cause }
+        Call is { Trigger: TriggerKind.Timer, Event: { } cause }
             ? TimerFiring.Decode(cause.Key.Span)
             : null;
 
@@ -83,7 +77,7 @@ public sealed partial class FunctionContext
     /// Id of the event that started the invocation. All attempts have the same id. Null if the
     /// invocation was not started by an event.
     /// </summary>
-    public EventId? EventId => _call.Event is null ? null : _call.EventId;
+    public EventId? EventId => Call.Event is null ? null : Call.EventId;
 
     /// <summary>
     /// Events that started the invocation. Events with the same key are in order. Contains several
@@ -91,26 +85,26 @@ public sealed partial class FunctionContext
     /// event.
     /// </summary>
     public IReadOnlyList<FunctionEvent> Events =>
-        _call.Window?.Events
-        ?? (_call.Event is { } single ? [new FunctionEvent(single, _call.EventId)] : []);
+        Call.Window?.Events
+        ?? (Call.Event is { } single ? [new FunctionEvent(single, Call.EventId)] : []);
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
     /// </summary>
-    public int Attempt => _call.Attempt;
+    public int Attempt => Call.Attempt;
 
     /// <summary>
     /// Input of the function. For an HTTP request, the input is the body, or the raw query string if
     /// there is no body. For a call or a message, the input is the sender's payload. For a key
     /// trigger, the input is the key. The bytes are valid only until the invocation ends.
     /// </summary>
-    public Payload Payload { get; private set; }
+    public Payload Payload { get; internal set; }
 
     /// <summary>
     /// Service provider of the invocation's own scope. The scope is created on first use and
     /// disposed after the function has ended.
     /// </summary>
-    public IServiceProvider Services => Scope.ServiceProvider;
+    public IServiceProvider Services => _resources.GetScope(this).ServiceProvider;
 
     /// <summary>Media type of the response.</summary>
     /// <value>
@@ -119,19 +113,81 @@ public sealed partial class FunctionContext
     /// </value>
     public string? ContentType { get; set; }
 
-    internal Invocation Call => _call;
+    /// <summary>
+    /// Token that is cancelled when the deadline passes, the caller cancels the invocation or the
+    /// node stops. The function can still read and write for at least one second after the
+    /// deadline. Do not use the token after the function has returned.
+    /// </summary>
+    public CancellationToken CancellationToken
+    {
+        get
+        {
+            _resources.ObservesCancellation = true;
+            return _gate.IsClosed
+                ? new CancellationToken(canceled: true)
+                : _resources.InterruptToken;
+        }
+    }
+
+    /// <summary>
+    /// User that sent the HTTP request. If the function runs on another node, or after the request
+    /// has ended, the user has the same claims, but no tokens. The function must declare
+    /// <see cref="FunctionBuilder.ReadsUser"/> or have a <see cref="ClaimsPrincipal"/> parameter.
+    /// </summary>
+    /// <value>
+    /// Null if the function was started by something other than an HTTP request. Anonymous users
+    /// have no authenticated identity.
+    /// </value>
+    public ClaimsPrincipal? User => Values?.User;
+
+    internal Invocation Call => _resources.Call;
+
+    internal IInvocationHost Host { get; }
+
+    internal ref CallGate Gate => ref _gate;
+
+    internal ref InvocationResources Resources => ref _resources;
 
     /// <summary>
     /// The host's JSON options for HTTP responses. Null to use
     /// <see cref="JsonSerializerDefaults.Web"/>.
     /// </summary>
-    internal JsonSerializerOptions? HostJson => _environment.Json.Options;
+    internal JsonSerializerOptions? HostJson => _resources.Environment.Json.Options;
 
     /// <summary>Named placeholders in the key patterns of the function's triggers.</summary>
     internal KeyPlaceholders Placeholders { get; init; } = KeyPlaceholders.None;
 
     /// <summary>The entity whose key started the invocation. Null unless a parameter takes it.</summary>
     internal object? TriggerEntity { get; set; }
+
+    /// <summary>
+    /// Query string of the HTTP request. Null if the query string is the payload, or if there is
+    /// none.
+    /// </summary>
+    internal string? Query => RequestInput.QueryOf(Call);
+
+    /// <summary>Fields of the input that are not valid, with the reasons.</summary>
+    internal List<KeyValuePair<string, string>> FieldErrors => _fieldErrors ??= [];
+
+    /// <summary>Whether a part of the input is not valid.</summary>
+    internal bool IsInvalid => _fieldErrors is { Count: > 0 };
+
+    /// <summary>Executes ASP.NET Core <c>IResult</c> values that the function returns.</summary>
+    internal HostResults HostResults => _resources.Environment.Results;
+
+    /// <summary>Route values, headers and user of the HTTP request. Null if there are none.</summary>
+    internal RequestValues? Values => field ??= RequestInput.ValuesOf(Call);
+
+    /// <summary>Whether this is an HTTP request whose parameters are bound as in a minimal API.</summary>
+    internal bool IsStrict => _resources.Environment.Json.IsStrict && WebPayload.IsRequest(this);
+
+    /// <summary>Default media type of a JSON response.</summary>
+    internal string JsonMediaType =>
+        IsStrict ? WebJson.MediaType + "; charset=utf-8" : WebJson.MediaType;
+
+    /// <summary>The form in the payload.</summary>
+    /// <exception cref="InvocationRefusedException">The payload is not a form.</exception>
+    internal FormPayload Form => field ??= FormPayload.Read(Address, Payload.Bytes);
 
     /// <summary>
     /// Reads the value of a key into a buffer. Includes the function's own uncommitted writes.
@@ -145,10 +201,32 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into)
     {
-        await EnterGateAsync();
+        await _gate.WaitAsync(Address);
         try
         {
-            return await _host.GetAsync(key, into, WaitToken);
+            return await Host.GetAsync(key, into, _resources.WaitToken);
+        }
+        finally
+        {
+            _gate.Leave();
+        }
+    }
+
+    /// <summary>
+    /// Reads several keys. All keys of a partition come from the same snapshot.
+    /// </summary>
+    /// <param name="keys">Keys declared with <c>Reads</c>.</param>
+    /// <returns>The entries in the order of the keys. Null for keys that do not exist.</returns>
+    /// <exception cref="InvocationRefusedException">
+    /// A key is not declared, the function has read too many keys, or the store failed.
+    /// </exception>
+    public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(IReadOnlyCollection<KvKey> keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        await _gate.WaitAsync(Address);
+        try
+        {
+            return await Host.GetManyAsync(keys, _resources.WaitToken);
         }
         finally
         {
@@ -167,10 +245,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvPage> ScanAsync(KvRange range)
     {
-        await EnterGateAsync();
+        await _gate.WaitAsync(Address);
         try
         {
-            return await _host.ScanAsync(range, WaitToken);
+            return await Host.ScanAsync(range, _resources.WaitToken);
         }
         finally
         {
@@ -191,10 +269,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key)
     {
-        await EnterGateAsync();
+        await _gate.WaitAsync(Address);
         try
         {
-            return await _host.OpenBlobReadAsync(key, WaitToken);
+            return await Host.OpenBlobReadAsync(key, _resources.WaitToken);
         }
         finally
         {
@@ -213,10 +291,10 @@ public sealed partial class FunctionContext
     /// </exception>
     public async ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key)
     {
-        await EnterGateAsync();
+        await _gate.WaitAsync(Address);
         try
         {
-            return await _host.OpenBlobWriteAsync(key, WaitToken);
+            return await Host.OpenBlobWriteAsync(key, _resources.WaitToken);
         }
         finally
         {
@@ -243,11 +321,11 @@ public sealed partial class FunctionContext
     public async ValueTask<CommitResult> CommitAsync(KvBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        DemandCarriedUnchanged();
-        await EnterGateAsync();
+        _resources.DemandCarriedUnchanged();
+        await _gate.WaitAsync(Address);
         try
         {
-            return await _host.CommitAsync(batch, WaitToken);
+            return await Host.CommitAsync(batch, _resources.WaitToken);
         }
         finally
         {
@@ -261,27 +339,8 @@ public sealed partial class FunctionContext
     /// <exception cref="InvocationRefusedException">
     /// The write failed for one of the reasons listed for <see cref="CommitAsync"/>.
     /// </exception>
-    public ValueTask SetAsync(KvKey key, ReadOnlySpan<byte> value)
-    {
-        if (!_gate.TryEnter(Address))
-        {
-            return CommitQueuedAsync(_gate.EnterAsync(Address), new KvBatch().Set(key, value));
-        }
-
-        var batch = _batch ??= new KvBatch();
-        try
-        {
-            batch.Clear();
-            batch.Set(key, value);
-        }
-        catch
-        {
-            _gate.Leave();
-            throw;
-        }
-
-        return CommitOneAsync(batch);
-    }
+    public ValueTask SetAsync(KvKey key, ReadOnlySpan<byte> value) =>
+        this.WriteKeyAsync(ref _batch, key, value, isDelete: false);
 
     /// <summary>
     /// Deletes a key, like <see cref="CommitAsync"/>. Does nothing if the key does not exist.
@@ -290,27 +349,8 @@ public sealed partial class FunctionContext
     /// <exception cref="InvocationRefusedException">
     /// The deletion failed for one of the reasons listed for <see cref="CommitAsync"/>.
     /// </exception>
-    public ValueTask DeleteAsync(KvKey key)
-    {
-        if (!_gate.TryEnter(Address))
-        {
-            return CommitQueuedAsync(_gate.EnterAsync(Address), new KvBatch().Delete(key));
-        }
-
-        var batch = _batch ??= new KvBatch();
-        try
-        {
-            batch.Clear();
-            batch.Delete(key);
-        }
-        catch
-        {
-            _gate.Leave();
-            throw;
-        }
-
-        return CommitOneAsync(batch);
-    }
+    public ValueTask DeleteAsync(KvKey key) =>
+        this.WriteKeyAsync(ref _batch, key, default, isDelete: true);
 
     /// <summary>Calls another function and waits for its response.</summary>
     /// <remarks>
@@ -335,7 +375,7 @@ public sealed partial class FunctionContext
         FunctionAddress function,
         Payload payload = default,
         string? idempotencyKey = null
-    ) => CallAsync(function, payload, idempotencyKey, CancellationToken.None);
+    ) => this.CallFunctionAsync(function, payload, idempotencyKey, CancellationToken.None);
 
     /// <summary>
     /// Locks a key. Waits in a fair queue, at most until the deadline. Later commits of the
@@ -353,28 +393,8 @@ public sealed partial class FunctionContext
     /// <exception cref="InvocationRefusedException">
     /// The key is not declared, the wait timed out, or the invocation holds too many locks.
     /// </exception>
-    public async ValueTask<FunctionLock> LockAsync(KvKey key, LockMode mode = LockMode.Write)
-    {
-        await BeginConcurrentAsync();
-        try
-        {
-            ValueTask<LockGrant> locking;
-            try
-            {
-                locking = _host.LockAsync(key, mode, Deadline.Token);
-            }
-            finally
-            {
-                _gate.Leave();
-            }
-
-            return new FunctionLock(this, await locking);
-        }
-        finally
-        {
-            _gate.End();
-        }
-    }
+    public ValueTask<FunctionLock> LockAsync(KvKey key, LockMode mode = LockMode.Write) =>
+        this.AcquireLockAsync(key, mode);
 
     /// <summary>
     /// Writes a message to the function's log. Messages are truncated at 8 KiB, and the log at 1
@@ -388,92 +408,33 @@ public sealed partial class FunctionContext
         _gate.Begin(Address);
         try
         {
-            _host.Log(level, message);
+            Host.Log(level, message);
         }
         finally
         {
             _gate.End();
         }
     }
-
-    /// <summary>Releases a lock. Does nothing if the invocation has ended.</summary>
-    internal void Unlock(int lockId)
-    {
-        if (!_gate.TryBegin())
-        {
-            return;
-        }
-
-        try
-        {
-            _host.Unlock(lockId);
-        }
-        finally
-        {
-            _gate.End();
-        }
-    }
-
-    /// <summary>Reads a streamed payload to its end and replaces it with its bytes.</summary>
-    /// <exception cref="InvocationRefusedException">
-    /// The payload is longer than the function's limit.
-    /// </exception>
-    internal async ValueTask BufferPayloadAsync()
-    {
-        if (Payload.Reader is { } reader)
-        {
-            var bytesMax = _call.Function.Limits.Body;
-            var bytes = await PayloadStream.ReadAsync(reader, bytesMax, Address, Deadline.Token);
-            Payload = Payload.From(bytes, Payload.ContentType);
-            (_host as INodeHost)?.Logs.SetBuffered(Payload);
-        }
-    }
-
-    private ValueTask EnterGateAsync() =>
-        _gate.TryEnter(Address) ? default : new ValueTask(_gate.EnterAsync(Address));
 
     /// <summary>
-    /// Waits for earlier reads and writes. Then registers an operation that can run concurrently with
-    /// later operations.
+    /// Reports the progress of a job. Frequent reports are combined, and the method does not wait for
+    /// the store. Has no effect if the function does not run as a job.
     /// </summary>
-    private async ValueTask BeginConcurrentAsync()
+    /// <param name="value">Progress from 0 to 1. Other values are clamped to this range.</param>
+    /// <param name="text">
+    /// Text that describes the progress, for example <c>Reading row 400</c>. The text is truncated
+    /// after 1,024 characters. Null for none.
+    /// </param>
+    public void ReportProgress(double value, string? text = null)
     {
-        await EnterGateAsync();
+        _gate.Begin(Address);
         try
         {
-            _gate.Begin(Address);
-        }
-        catch
-        {
-            _gate.Leave();
-            throw;
-        }
-    }
-
-    private async ValueTask CommitQueuedAsync(Task turn, KvBatch batch)
-    {
-        await turn;
-        await CommitOneAsync(batch);
-    }
-
-    private async ValueTask CommitOneAsync(KvBatch batch)
-    {
-        try
-        {
-            DemandCarriedUnchanged();
-            var result = await _host.CommitAsync(batch, WaitToken);
-            if (!result.IsCommitted)
-            {
-                throw new InvocationRefusedException(
-                    InvocationStatus.StorageFailed,
-                    $"A write by '{Address}' failed with {result.Status}: "
-                        + (result.Reason ?? "it may or may not have taken effect.")
-                );
-            }
+            Host.ReportProgress(value, text);
         }
         finally
         {
-            _gate.Leave();
+            _gate.End();
         }
     }
 }

@@ -1,22 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
-
-/// <summary>Code of a workflow. Both the input and the result are JSON.</summary>
-internal delegate Task<InvocationResult> WorkflowCode(
-    WorkflowContext flow,
-    ReadOnlyMemory<byte> input
-);
 
 /// <summary>
 /// The context of a workflow. Calls to its methods are recorded, so that the workflow can wait for
@@ -28,9 +20,9 @@ internal delegate Task<InvocationResult> WorkflowCode(
 /// this context. Everything else, such as requests to other systems, belongs in a
 /// <see cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)">step</see>.
 /// </remarks>
-public sealed partial class WorkflowContext
+public sealed class WorkflowContext
 {
-    private WorkflowTurn? _turn;
+    private WorkflowOperations? _turn;
     private RepeatableRandom? _random;
     private int _guids;
 
@@ -54,7 +46,7 @@ public sealed partial class WorkflowContext
     /// available in steps.
     /// </summary>
     public Random Random =>
-        _random ??= new RepeatableRandom(BitConverter.ToUInt64(Seed("random")), Turn.Run);
+        _random ??= new RepeatableRandom(BitConverter.ToUInt64(Turn.Seed("random")), Turn.Run);
 
     /// <summary>Token that is cancelled when the workflow is cancelled.</summary>
     /// <remarks>
@@ -87,7 +79,7 @@ public sealed partial class WorkflowContext
 
     /// <summary>The current run of the workflow's code, which handles one message.</summary>
     [AllowNull]
-    internal WorkflowTurn Turn
+    internal WorkflowOperations Turn
     {
         get =>
             _turn
@@ -107,7 +99,7 @@ public sealed partial class WorkflowContext
     public Guid NewGuid()
     {
         Turn.Run.EnsureCurrent();
-        var bytes = Seed($"guid {_guids++}").AsSpan(0, 16);
+        var bytes = Turn.Seed($"guid {_guids++}").AsSpan(0, 16);
         bytes[6] = (byte)((bytes[6] & 0x0F) | 0x80);
         bytes[8] = (byte)((bytes[8] & 0x3F) | 0x80);
         return new Guid(bytes, bigEndian: true);
@@ -136,8 +128,12 @@ public sealed partial class WorkflowContext
     {
         ArgumentNullException.ThrowIfNull(run);
         var json = Serializer;
-        var ended = await ContinueInline(
-            BeginStep(name, async ct => SerializeResult(json, name, await run(ct), type), options)
+        var ended = await TurnScheduler.ContinueInline(
+            Turn.BeginStep(
+                name,
+                async ct => WorkflowOperations.SerializeResult(json, name, await run(ct), type),
+                options
+            )
         );
         return json.Read(ended!.Data.Span, type);
     }
@@ -147,7 +143,7 @@ public sealed partial class WorkflowContext
     public Task Step(string name, Func<CancellationToken, Task> run, StepOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        return BeginStep(
+        return Turn.BeginStep(
             name,
             async ct =>
             {
@@ -166,6 +162,26 @@ public sealed partial class WorkflowContext
         return Step(name, _ => run(), options);
     }
 
+    /// <inheritdoc
+    /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task<T> Step<T>(
+        string name,
+        Func<CancellationToken, Task<T>> run,
+        StepOptions? options = null
+    ) => Step(name, run, WebJson.TypeOf<T>(), options);
+
+    /// <inheritdoc
+    /// cref="Step{T}(string, Func{CancellationToken, Task{T}}, JsonTypeInfo{T}, StepOptions?)"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task<T> Step<T>(string name, Func<Task<T>> run, StepOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(run);
+        return Step(name, _ => run(), WebJson.TypeOf<T>(), options);
+    }
+
     /// <summary>
     /// Calls a function of any kind in any app and waits until the function succeeds. The called
     /// function uses its own retry settings. A called workflow runs as a child workflow.
@@ -179,7 +195,7 @@ public sealed partial class WorkflowContext
     /// <exception cref="StepFailedException">The function failed and will not be retried.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     public Task<InvocationResult> Call(string function, ReadOnlyMemory<byte> payload = default) =>
-        Call(function, payload, isJson: false);
+        Turn.Call(function, payload, isJson: false);
 
     /// <summary>Calls a function with JSON as input and output.</summary>
     /// <typeparam name="TIn">Type of the input.</typeparam>
@@ -198,10 +214,37 @@ public sealed partial class WorkflowContext
     )
     {
         var json = Serializer;
-        var result = await ContinueInline(
-            Call(function, json.Write(input, inputType), isJson: true)
+        var result = await TurnScheduler.ContinueInline(
+            Turn.Call(function, json.Write(input, inputType), isJson: true)
         );
         return json.ReadResponse(result, outputType);
+    }
+
+    /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})"/>
+    /// <param name="function">Address of the function, or only its name if it is in the same app.</param>
+    /// <param name="input">Input of the function. It is serialized by its runtime type.</param>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task<InvocationResult> Call(string function, object? input) =>
+        Turn.Call(function, Serializer.Write(input), isJson: true);
+
+    /// <summary>Calls a function with JSON as input and output.</summary>
+    /// <typeparam name="TOut">Type of the response.</typeparam>
+    /// <param name="function">Address of the function, or only its name if it is in the same app.</param>
+    /// <param name="input">Input of the function. It is serialized by its runtime type.</param>
+    /// <returns>
+    /// The deserialized response, or the type's default value if the response has no body.
+    /// </returns>
+    /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})" path="/exception"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public async Task<TOut?> Call<TOut>(string function, object? input)
+    {
+        var json = Serializer;
+        var result = await TurnScheduler.ContinueInline(
+            Turn.Call(function, json.Write(input), isJson: true)
+        );
+        return json.ReadResponse(result, WebJson.TypeOf<TOut>());
     }
 
     /// <summary>
@@ -221,6 +264,132 @@ public sealed partial class WorkflowContext
         Turn.Start(function, id, Serializer.Write(input, type));
         return id;
     }
+
+    /// <inheritdoc cref="StartDetached{T}(string, T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public string StartDetached<T>(string function, T input) =>
+        StartDetached(function, input, WebJson.TypeOf<T>());
+
+    /// <summary>Pauses the workflow for a duration, which can range from milliseconds to years.</summary>
+    /// <param name="time">
+    /// Time to wait. A negative time ends at once, but <see cref="Timeout.InfiniteTimeSpan"/> never ends.
+    /// </param>
+    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    public Task Sleep(TimeSpan time) =>
+        Turn
+            .Run.Begin(HistoryKind.Sleep, "", item => WorkflowOperations.WithDueTime(item, time))
+            .Ended;
+
+    /// <inheritdoc cref="Sleep(TimeSpan)"/>
+    /// <param name="time">Time to wait.</param>
+    /// <param name="ct">Ends the wait. Only the workflow's own code may cancel this token.</param>
+    public Task Sleep(TimeSpan time, CancellationToken ct) =>
+        Turn.Run.Branches.Cancellable(() => Sleep(time), ct);
+
+    /// <summary>Pauses the workflow until a time. Continues at once if that time has passed.</summary>
+    /// <param name="time">The time.</param>
+    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    public Task SleepUntil(DateTimeOffset time) =>
+        Turn
+            .Run.Begin(
+                HistoryKind.Sleep,
+                "",
+                item => item with { DueMs = Math.Max(item.TimeMs, time.ToUnixTimeMilliseconds()) }
+            )
+            .Ended;
+
+    /// <summary>
+    /// Waits for an event that is sent with <see cref="IWorkflows.RaiseEventAsync"/>. An event that arrived
+    /// earlier is returned at once. Each event is returned once.
+    /// </summary>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
+    /// <returns>Data of the event. Null after the timeout.</returns>
+    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
+        (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
+
+    /// <summary>
+    /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
+    /// </summary>
+    /// <typeparam name="T">Type of the data.</typeparam>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="type">JSON metadata of the data.</param>
+    /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
+    /// <returns>Data of the event. The default value of the type after the timeout.</returns>
+    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    public async Task<T?> WaitForEvent<T>(
+        string name,
+        JsonTypeInfo<T> type,
+        TimeSpan? timeout = null
+    ) => (await TurnScheduler.ContinueInline(TryWaitForEvent(name, type, timeout))).Value;
+
+    /// <summary>Waits for an event with JSON data.</summary>
+    /// <typeparam name="T">Type of the data.</typeparam>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
+    /// <returns>Data of the event. The default value of the type after the timeout.</returns>
+    /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task<T?> WaitForEvent<T>(string name, TimeSpan? timeout = null) =>
+        WaitForEvent(name, WebJson.TypeOf<T>(), timeout);
+
+    /// <summary>Waits for an event with JSON data, and tells whether it arrived before the timeout.</summary>
+    /// <typeparam name="T">Type of the data.</typeparam>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="type">JSON metadata of the data.</param>
+    /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
+    /// <param name="ct">Ends the wait. Only the workflow's own code may cancel this token.</param>
+    /// <exception cref="OperationCanceledException">The workflow or the wait was cancelled.</exception>
+    public async Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
+        string name,
+        JsonTypeInfo<T> type,
+        TimeSpan? timeout = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        var (received, json) = (default(T), Serializer);
+        var raised = await TurnScheduler.ContinueInline(
+            Turn.Run.Branches.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
+        );
+        return (raised is not null, received);
+
+        string? Receive(ReadOnlyMemory<byte> data)
+        {
+            try
+            {
+                received = json.ReadInput(data.Span, type);
+                return null;
+            }
+            catch (Exception malformed) when (malformed is not OutOfMemoryException)
+            {
+                return WorkflowLimits.Truncate(malformed.Message);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="TryWaitForEvent{T}(string, JsonTypeInfo{T}, TimeSpan?, CancellationToken)"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task<(bool HasArrived, T? Value)> TryWaitForEvent<T>(
+        string name,
+        TimeSpan? timeout = null,
+        CancellationToken ct = default
+    ) => TryWaitForEvent(name, WebJson.TypeOf<T>(), timeout, ct);
+
+    /// <summary>
+    /// Runs branches until the first one ends, and cancels the others. Their waits receive no events, their
+    /// steps and child workflows are cancelled, and the results of their calls are ignored.
+    /// </summary>
+    /// <param name="branches">
+    /// The branches. If one ends at once, for example because its event has arrived, the later ones do not
+    /// start.
+    /// </param>
+    /// <returns>The index of the branch that ended first. If that branch has failed, its exception.</returns>
+    public Task<int> Race(params Func<Task>[] branches) => Turn.Run.Branches.Race(branches);
 
     /// <summary>Adds writes and messages that are committed with the workflow's progress.</summary>
     /// <remarks>
@@ -252,7 +421,8 @@ public sealed partial class WorkflowContext
     public void OnFailure(Func<Task> undo)
     {
         ArgumentNullException.ThrowIfNull(undo);
-        Turn.Run.AddCompensation(undo);
+        Turn.Run.EnsureCurrent();
+        Turn.Run.Compensations.Add(undo);
     }
 
     /// <summary>
@@ -262,7 +432,7 @@ public sealed partial class WorkflowContext
     /// <param name="change">Name of the change.</param>
     public bool Changed(string change)
     {
-        EnsureValidName(change, nameof(change));
+        WorkflowOperations.EnsureValidName(change, nameof(change));
         return Turn.Run.HasChanged(change);
     }
 
@@ -296,80 +466,9 @@ public sealed partial class WorkflowContext
     public void ContinueAsNew<T>(T input, JsonTypeInfo<T> type) =>
         Turn.Run.NextInput = Serializer.Write(input, type);
 
-    /// <summary>
-    /// Awaits a task so that the continuation runs synchronously on the thread that completes the task. User
-    /// code that awaits with <c>ConfigureAwait(false)</c> then stays on the workflow's thread.
-    /// </summary>
-    private static ConfiguredTaskAwaitable<T> ContinueInline<T>(Task<T> task) =>
-        task.ConfigureAwait(false);
-
-    private async Task<InvocationResult> Call(
-        string function,
-        ReadOnlyMemory<byte> payload,
-        bool isJson
-    )
-    {
-        ArgumentException.ThrowIfNullOrEmpty(function);
-        var ended = await ContinueInline(Turn.Call(function, payload.ToArray(), isJson).Ended);
-        var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
-        return result.HttpStatus < 400
-            ? result
-            : throw new StepFailedException(
-                function,
-                $"'{function}' responded with status {result.HttpStatus}: "
-                    + WorkflowLimits.Truncate(result.Text)
-            );
-    }
-
-    /// <summary>
-    /// Serializes the result of a step. A failure throws <see cref="StepFailedException"/>, so that
-    /// the step, which has already run, is not retried.
-    /// </summary>
-    private static byte[] SerializeResult<T>(
-        WorkflowSerializer json,
-        string step,
-        T result,
-        JsonTypeInfo<T> type
-    )
-    {
-        try
-        {
-            return json.Write(result, type);
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            throw new StepFailedException(
-                $"The step '{step}' ran, but its result cannot be stored as JSON: {failure.Message}"
-            );
-        }
-    }
-
-    private Task<HistoryItem?> BeginStep(string name, StepCode code, StepOptions? options)
-    {
-        EnsureValidName(name, nameof(name));
-        return Turn
-            .Run.Begin(
-                HistoryKind.Step,
-                name,
-                open: item => new OpenStep(item)
-                {
-                    Code = code,
-                    AttemptsMax = options?.Attempts,
-                    Timeout = options?.Timeout,
-                }
-            )
-            .Ended;
-    }
-
-    private byte[] Seed(string purpose) =>
-        SHA256.HashData(Encoding.UTF8.GetBytes($"{Turn.Seed}/{purpose}"));
-
-    private static void EnsureValidName(string name, string parameter)
-    {
-        ArgumentNullException.ThrowIfNull(name, parameter);
-        if (WorkflowLimits.ValidateName(name) is { } why)
-        {
-            throw new ArgumentException($"The name '{name}' {why}.", parameter);
-        }
-    }
+    /// <inheritdoc
+    /// cref="ContinueAsNew{T}(T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public void ContinueAsNew<T>(T input) => ContinueAsNew(input, WebJson.TypeOf<T>());
 }

@@ -191,7 +191,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         ArgumentNullException.ThrowIfNull(input);
         var payload = input.ToPayload();
         return Context is { } context
-            ? await context.CallAsync(function, payload, null, ct)
+            ? await context.CallFunctionAsync(function, payload, null, ct)
             : await invoker.InvokeAsync(
                 new InvocationRequest(function, payload) { User = User, Carried = ReadCarried() },
                 ct

@@ -70,7 +70,7 @@ public static class FunctionContextStreamExtensions
             byte[] part = [separator, .. WebPayload.Write(context, item, type)];
             await body.WriteAsync(part, ct);
             separator = (byte)',';
-            sensitive.UnionWith(FunctionContext.SensitiveNamesOf(item, type));
+            sensitive.UnionWith(SensitiveValues.SensitiveNamesOf(item, type));
         }
 
         await body.WriteAsync(separator == '[' ? "[]"u8.ToArray() : "]"u8.ToArray(), ct);
@@ -98,7 +98,7 @@ public static class FunctionContextStreamExtensions
         void Format(SseItem<T> item, IBufferWriter<byte> into)
         {
             isSensitive |=
-                type is not null && !FunctionContext.SensitiveNamesOf(item.Data, type).IsEmpty;
+                type is not null && !SensitiveValues.SensitiveNamesOf(item.Data, type).IsEmpty;
             into.Write(
                 type is null
                     ? Encoding.UTF8.GetBytes($"{item.Data}")

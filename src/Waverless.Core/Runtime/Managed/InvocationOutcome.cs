@@ -86,13 +86,13 @@ internal static class InvocationOutcome
             case OperationCanceledException
                 when OfInterrupt(call, environment.Time.GetTimestamp(), caller) is { } interrupted:
                 return interrupted;
-            case OperationCanceledException when context.DeadlineFired:
+            case OperationCanceledException when context.Resources.DeadlineFired:
                 return TimedOut(call);
             case ObjectDisposedException when environment.AreServicesDisposed():
                 return CallRejection.Stopping(call.Address);
         }
 
-        if (context.FailureOf(exception) is { } failure)
+        if (context.Resources.FailureOf(exception) is { } failure)
         {
             if (failure.Status != InvocationStatus.Conflict)
             {

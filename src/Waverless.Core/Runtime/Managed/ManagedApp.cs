@@ -73,7 +73,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             host.InstanceReady();
             if (environment.HasTransactions && host is INodeHost { UsesTransaction: true })
             {
-                await context.ConnectAsync();
+                await context.Resources.ConnectAsync(context);
             }
 
             var pending = function.Handler(context);
@@ -99,12 +99,15 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
 
         LoggerCapture.End();
-        await context.CloseAsync(result.Status == InvocationStatus.Cancelled);
+        await context.Gate.CloseAsync(result.Status == InvocationStatus.Cancelled);
         if (leftBehind is not null)
         {
             _ = AbandonAsync(leftBehind, context, result.Status);
         }
-        else if (context.Transaction is { } transaction && host is INodeHost committing)
+        else if (
+            context.Resources.Transaction is { } transaction
+            && host is ITransactionHost committing
+        )
         {
             committing.Join(transaction, () => EndAsync(context));
         }
@@ -174,7 +177,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     {
         try
         {
-            await running.OrCancelledAsync(context.InterruptToken);
+            await running.OrCancelledAsync(context.Resources.InterruptToken);
         }
         catch (OperationCanceledException) when (!running.IsCompleted)
         {
@@ -212,7 +215,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         // disconnected or the node is stopping.
         var mayCleanUp = ct.IsCancellationRequested
             ? call.Run is { IsCancelled: true }
-            : context.ObservesCancellation;
+            : context.Resources.ObservesCancellation;
         return !mayCleanUp || !await environment.Overdue.TryWaitForEndAsync(running);
     }
 
@@ -256,7 +259,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     {
         try
         {
-            await context.ReleaseAsync();
+            await context.Resources.ReleaseAsync();
         }
         catch (Exception e)
         {

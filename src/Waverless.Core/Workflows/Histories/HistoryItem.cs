@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Waverless.Workflows;
 
 /// <summary>
@@ -117,6 +119,13 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Creates the first item of a run.</summary>
     public static HistoryItem Start(long timeMs, ReadOnlyMemory<byte> input) =>
         new(HistoryKind.Started, 0, timeMs) { Data = input, Type = WholeValues };
+
+    /// <summary>Creates the final error of a step.</summary>
+    public static HistoryItem Failure(long step, long timeMs, string text) =>
+        new(HistoryKind.Failed, step, timeMs)
+        {
+            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(text)),
+        };
 
     /// <summary>Returns a description of the item for use in error messages.</summary>
     public override string ToString() => Describe(Kind, Name);

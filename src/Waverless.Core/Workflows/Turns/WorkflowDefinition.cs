@@ -1,6 +1,13 @@
 using System.Collections.Concurrent;
+using Waverless.Invocations;
 
 namespace Waverless.Workflows;
+
+/// <summary>Code of a workflow. Both the input and the result are JSON.</summary>
+internal delegate Task<InvocationResult> WorkflowCode(
+    WorkflowContext flow,
+    ReadOnlyMemory<byte> input
+);
 
 /// <summary>The code of a workflow, and the state that all its runs on a node share. Thread-safe.</summary>
 /// <param name="code">Code of the workflow.</param>

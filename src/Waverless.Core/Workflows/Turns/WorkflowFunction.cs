@@ -94,7 +94,7 @@ internal static class WorkflowFunction
             address,
             context =>
                 WorkflowInput.Of(context.Call.Event) is { } input
-                    ? new WorkflowTurn(context, input, definition).RunAsync()
+                    ? WorkflowTurn.RunAsync(new TurnContext(context, input), definition)
                     : StartAsync(context, readRequest),
             builder =>
             {

@@ -1,10 +1,7 @@
 using System.Text;
-using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Workflows;
@@ -14,253 +11,277 @@ namespace Waverless.Workflows;
 /// waiting for later messages. A single commit then stores the new history, applies the workflow's
 /// writes, sends its messages, and completes the incoming message.
 /// </summary>
-/// <param name="context">The invocation that the message started.</param>
-/// <param name="input">The message.</param>
-/// <param name="definition">Code of the workflow.</param>
-internal sealed partial class WorkflowTurn(
-    FunctionContext context,
-    WorkflowInput input,
-    WorkflowDefinition definition
+internal sealed class WorkflowTurn(
+    TurnContext turn,
+    WorkflowDefinition definition,
+    WorkflowJournal journal,
+    WorkflowTimers timers,
+    WorkflowLifecycle lifecycle
 )
 {
-    /// <summary>
-    /// Tolerance for clock skew in milliseconds. A workflow's pause counts as over if no more than
-    /// this time remains.
-    /// </summary>
-    private const int ClockSkewMsMax = 1_000;
-
-    private readonly IWorkflowHost _host =
-        (context.Host as INodeHost)?.Workflows
-        ?? throw new NotSupportedException("This host does not support workflows.");
-    private readonly Invocation _call = context.Call;
-    private readonly string _id = Encoding.UTF8.GetString(context.Call.Event!.OrderingKey.Span);
-    private readonly string _cause = context.Call.EventId.ToString();
-    private readonly KvBatch _batch = new();
-    private List<HistoryItem> _history = null!;
-    private WorkflowRecords _records = null!;
-    private Workflow _status = null!;
-    private WorkflowRun _run = null!;
-    private StepScope? _ownScope;
-    private bool _usesScope;
-
-    // Error of the workflow before this turn, which was already logged.
-    private string? _earlierError;
-
-    public FunctionAddress Address => _call.Address;
-
-    public string Id => _id;
-
-    public WorkflowRun Run => _run;
-
-    /// <summary>
-    /// String from which the workflow's ids and random numbers are derived. The seed is different for
-    /// each workflow, changes with <c>ContinueAsNew</c>, and is stored before the first step runs.
-    /// </summary>
-    public string Seed =>
-        $"{Address}/{_id}/{_status.CreatedAt.ToUnixTimeMilliseconds()}/{_status.Continuations}";
-
-    /// <summary>Whether the workflow's code is repeating what it has done before.</summary>
-    public bool IsReplaying { get; private set; }
-
-    /// <summary>Services of the running step. Null outside a step.</summary>
-    public IServiceProvider? StepServices =>
-        _run.IsCurrent ? null : StepScope.Of(context)?.Services;
-
-    private long NowMs => Now.ToUnixTimeMilliseconds();
-
-    private DateTimeOffset Now => _host.Time.GetUtcNow();
-
-    /// <summary>Cancelled when the node stops.</summary>
-    private CancellationToken StoppingToken => context.CallerToken;
-
-    /// <summary>Returns the scope from which the workflow's own code gets a service.</summary>
-    /// <param name="type">Type of the service. Null for a keyed service.</param>
-    public IServiceProvider ScopeOf(Type? type)
-    {
-        var services = (_ownScope ??= new StepScope(context, isOfStep: false)).Services;
-        _usesScope |= type is null || services.GetService<SingletonTypes>()?.Contains(type) != true;
-        return services;
-    }
-
-    /// <summary>Continues the workflow.</summary>
+    /// <summary>Loads the workflow that a message belongs to, and continues the workflow.</summary>
     /// <exception cref="InvocationRefusedException">
     /// The store failed or rejected the commit. The message must be processed again.
     /// </exception>
-    public async ValueTask<InvocationResult> RunAsync()
+    public static async ValueTask<InvocationResult> RunAsync(
+        TurnContext turn,
+        WorkflowDefinition definition
+    )
     {
+        WorkflowJournal? journal = null;
         try
         {
-            return await ReceiveAsync();
+            if (turn.Host.Source is { Event.IsConsumed: true })
+            {
+                return InvocationResult.Completed();
+            }
+
+            var store = new RecordReader(turn.Host.Engine, turn.Call.Home, turn.Host.EventRevision);
+            var stored = await store.ReadRecordAsync(
+                WorkflowRecords.KeyOf(turn.Address.Function, turn.Id),
+                turn.StoppingToken
+            );
+            var status = stored is { } json ? WorkflowJson.Read(turn.Address, turn.Id, json) : null;
+            if (!TurnInputs.CanAffect(turn, status))
+            {
+                return InvocationResult.Completed();
+            }
+
+            (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
+            var timers = new WorkflowTimers(turn, journal);
+            var lifecycle = new WorkflowLifecycle(turn, journal, timers);
+            loaded = await new WorkflowTurn(
+                turn,
+                definition,
+                journal,
+                timers,
+                lifecycle
+            ).ContinueAsync(loaded);
+            return await journal.CommitAsync(definition.Cache, loaded);
         }
         catch (StorageException failure)
         {
-            throw _host.ToException(failure);
+            throw turn.Host.ToException(failure);
         }
         finally
         {
-            if (_ownScope is not null)
-            {
-                await _ownScope.ReleaseAsync();
-            }
+            await turn.ReleaseAsync();
 
             // The host masks only the values in this turn's message. An abandoned step can still log, so
             // stop collecting lines first.
             LoggerCapture.End();
-            _host.MaskLines(Secrets);
+            if (journal is not null)
+            {
+                turn.Host.MaskLines(journal.Secrets);
+            }
         }
     }
 
-    private async ValueTask<InvocationResult> ReceiveAsync()
+    /// <summary>Loads the history. The cached workflow is null if the history came from the store.</summary>
+    private static async ValueTask<(WorkflowJournal, LoadedWorkflow?)> LoadAsync(
+        TurnContext turn,
+        Workflow? status,
+        WorkflowCache cache,
+        RecordReader store
+    )
     {
-        if (_host.Source is { Event.IsConsumed: true })
-        {
-            return InvocationResult.Completed();
-        }
-
-        var store = new RecordReader(_host.Engine, _call.Home, _host.EventRevision);
-        var stored = await store.ReadRecordAsync(
-            WorkflowRecords.KeyOf(Address.Function, _id),
-            StoppingToken
+        var loaded =
+            cache.Take(turn.Id) is { } cached
+            && turn.Input.Kind != WorkflowInputKind.Rewind
+            && await cached.Records.AreStoredAsync(store, turn.StoppingToken)
+                ? cached
+                : null;
+        var records = loaded?.Records ?? new WorkflowRecords(turn.Address.Function, turn.Id);
+        var history = loaded?.Run.History ?? await records.LoadAsync(store, turn.StoppingToken);
+        var journal = new WorkflowJournal(
+            turn,
+            status ?? TurnInputs.NewStatus(turn),
+            records,
+            history
         );
-        var status = stored is { } json ? WorkflowJson.Read(Address, _id, json) : null;
-        if (!CanAffect(status))
-        {
-            return InvocationResult.Completed();
-        }
 
-        _status = status ?? NewStatus();
-        _earlierError = _status.Error;
-        var loaded = await LoadAsync(store);
+        // Stores the workflow's status before the first step starts, so that callers can find the
+        // workflow while that step runs.
+        journal.MustSave = journal.IsStatusOutdated = status is null;
+        return (journal, loaded);
+    }
+
+    /// <summary>Handles the message. Returns the workflow if it can stay in memory, or null.</summary>
+    private async ValueTask<LoadedWorkflow?> ContinueAsync(LoadedWorkflow? loaded)
+    {
         if (
-            _status.WaitsFor is [WorkflowRecords.Restarting]
-            || (_status.HasEnded && input == WorkflowMessage.Restart)
+            journal.Status.WaitsFor is [WorkflowRecords.Restarting]
+            || (journal.Status.HasEnded && turn.Input == WorkflowMessage.Restart)
         )
         {
             loaded = null;
-            Reset();
+            lifecycle.Reset();
         }
 
-        if (input.Kind == WorkflowInputKind.Terminate)
+        if (turn.Input.Kind == WorkflowInputKind.Terminate)
         {
-            await TerminateAsync(Payload);
-            return await CommitAsync(null);
+            await lifecycle.TerminateAsync(turn.Event.Payload);
+            return null;
         }
 
         if (
-            input.Kind == WorkflowInputKind.Rewind
-            && !_records.HasRecorded(_cause)
-            && _history.Exists(item => item.Step == input.Step)
+            turn.Input.Kind == WorkflowInputKind.Rewind
+            && !journal.Records.HasRecorded(turn.Cause)
+            && journal.History.Exists(item => item.Step == turn.Input.Step)
         )
         {
-            await SignalChildrenAsync(
+            await journal.SignalChildrenAsync(
                 WorkflowInputKind.Terminate,
                 "The parent workflow was retried."u8.ToArray(),
-                firstStep: input.Step
+                firstStep: turn.Input.Step
             );
         }
 
         if (!Receive(out var inputs))
         {
-            return await CommitAsync(loaded);
+            return loaded;
         }
 
         loaded = Resume(loaded);
-        if (_run.DivergedAt is { } at && input.Kind == WorkflowInputKind.Cancel)
+        if (loaded.Run.DivergedAt is { } at && turn.Input.Kind == WorkflowInputKind.Cancel)
         {
             loaded = await AbandonAsync(at);
         }
 
-        if (_run.BlockedReason is not null)
+        var run = loaded.Run;
+        if (run.BlockedReason is not null)
         {
-            Stop(inputs);
-            return await CommitAsync(null);
+            lifecycle.Block(run, inputs);
+            return null;
         }
 
-        if (MayOvertake())
+        if (timers.MayOvertake(run))
         {
             // Changed code may have begun steps, which only the next turn saves.
-            SendSelf(input, TimeSpan.Zero);
-            return await CommitAsync(_saved == _history.Count ? loaded : null);
+            turn.Outbox.SendSelf(turn.Input, TimeSpan.Zero);
+            return journal.HasUnsaved ? null : loaded;
         }
 
-        await EndOverdueWaitsAsync();
-        _records.RemoveWaiting();
+        var progress = new TurnProgress(turn, journal, timers, run);
+        await progress.EndOverdueWaitsAsync();
+        journal.Records.RemoveWaiting();
         foreach (var item in inputs)
         {
-            await DeliverAsync(item);
+            await progress.DeliverAsync(item);
         }
 
-        await RestoreProgressAsync();
-        var isPaused = !await RunStepsAsync();
-        await SaveAllAsync();
-        if (_termination is { } reason)
+        loaded.Context.Turn.IsReplaying = true;
+        await progress.RestoreProgressAsync();
+        loaded.Context.Turn.IsReplaying = false;
+        var isPaused = false;
+        if (!progress.IsEnding && run.Open.HasReadySteps)
         {
-            await TerminateAsync(reason);
-            return await CommitAsync(null);
+            var runner = new StepRunner(turn, definition, run, progress.Running);
+            isPaused = !await new StepLoop(turn, journal, timers, run, progress).RunAsync(runner);
         }
 
-        await DeleteTimeoutsAsync();
-        Conclude(isPaused);
-        return await CommitAsync(isPaused ? null : loaded);
+        await progress.SaveAllAsync();
+        if (progress.Termination is { } reason)
+        {
+            await lifecycle.TerminateAsync(reason);
+            return null;
+        }
+
+        foreach (var step in run.HasEnded && !run.Open.IsEmpty ? run.Open.All : [])
+        {
+            timers.Discard(step.Number, step.Item.DueMs);
+        }
+
+        await timers.DeleteTimeoutsAsync();
+        lifecycle.Conclude(run, isPaused);
+        return isPaused ? null : loaded;
+    }
+
+    /// <summary>Processes this turn's message. Returns whether the workflow's code must run.</summary>
+    /// <param name="inputs">New and stored inputs that the workflow has not received yet.</param>
+    /// <exception cref="InvocationRefusedException">The history has no room for an event.</exception>
+    private bool Receive(out List<HistoryItem> inputs)
+    {
+        inputs = [.. journal.Records.Waiting];
+        if (journal.Records.HasRecorded(turn.Cause))
+        {
+            // The message is already recorded: an earlier attempt to process it was interrupted.
+            return !journal.Status.HasEnded && journal.HasStarted;
+        }
+
+        switch (turn.Input.Kind)
+        {
+            case WorkflowInputKind.Start:
+                return Start(inputs);
+            case WorkflowInputKind.Announce:
+                journal.Put(journal.Status with { WaitsFor = ["start"] });
+                return false;
+            case WorkflowInputKind.Rewind when journal.HasStarted:
+                inputs = lifecycle.Rewind(inputs);
+                return true;
+            case WorkflowInputKind.Cancel when !journal.HasStarted:
+                lifecycle.End(WorkflowState.Cancelled, OpenStep.CancelledText, null);
+                return false;
+            case WorkflowInputKind.Timer when timers.IsOfEarlierWorkflow(turn.Input, turn.Event):
+                return false;
+            case WorkflowInputKind.Timer when timers.TimeLeft(turn.Input) is { } left:
+                // The pause is longer than the maximum delay of a message, so another message is sent for the
+                // remaining time.
+                turn.Outbox.SendSelf(turn.Input, left);
+                return false;
+        }
+
+        var received = TurnInputs.ToHistoryItem(
+            journal,
+            turn.NowMs,
+            turn.Input,
+            turn.Event.Payload
+        );
+        if (journal.Status.HasEnded || !journal.HasStarted)
+        {
+            // The workflow is not running, so store the input for later. A workflow that has not
+            // started receives the input when it starts. A workflow that has ended needs the input if
+            // it is retried.
+            if (received is not null && journal.Lifetime is not { Ticks: <= 0 })
+            {
+                journal.Records.AppendWaiting(turn.Cause, received);
+            }
+
+            return false;
+        }
+
+        if (received is not null)
+        {
+            inputs.Add(received);
+        }
+
+        return true;
     }
 
     /// <summary>
-    /// Returns whether the incoming message can change a workflow with the given status.
+    /// Adds the workflow's start input to the list. Returns false if a workflow with the same id has
+    /// already started.
     /// </summary>
-    private bool CanAffect(Workflow? status) =>
-        input.Kind switch
-        {
-            WorkflowInputKind.Start => !IsOutdatedStart(status),
-            WorkflowInputKind.Announce => status is null,
-            WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
-            WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
-                status is not null,
-            _ => status is { HasEnded: false },
-        };
-
-    /// <summary>
-    /// Returns whether a delayed start belongs to a workflow that was ended during the delay, and whose
-    /// status has expired or was replaced.
-    /// </summary>
-    private bool IsOutdatedStart(Workflow? status)
+    private bool Start(List<HistoryItem> inputs)
     {
-        var createdMs = status?.CreatedAt.ToUnixTimeMilliseconds();
-        if (input.Name != WorkflowMessage.Announced)
+        if (journal.HasStarted || journal.Status.HasEnded)
         {
-            return input.Step != 0 && input.Step != createdMs;
+            if (TurnInputs.ParentOf(turn.Input) is { } parent)
+            {
+                var error = $"There is already a workflow '{turn.Id}' of '{turn.Address}'.";
+                turn.Outbox.Reply(
+                    parent,
+                    WorkflowInputKind.Failure,
+                    null,
+                    Encoding.UTF8.GetBytes(error)
+                );
+            }
+
+            return false;
         }
 
-        // An earlier release creates the status with the time of the message.
-        var sentMs = Math.Max(input.Step, _call.Event!.CreatedMs);
-        return status is null
-            ? NowMs - sentMs > _host.Records.Retention.TotalMilliseconds
-            : createdMs > sentMs;
-    }
-
-    /// <summary>
-    /// Loads the workflow's history into this turn, from the cache or from the store. Returns the
-    /// cached workflow, or null if the history came from the store.
-    /// </summary>
-    private async ValueTask<LoadedWorkflow?> LoadAsync(RecordReader store)
-    {
-        var loaded = definition.Cache.Take(_id);
-        if (
-            loaded is not null
-            && input.Kind != WorkflowInputKind.Rewind
-            && await loaded.Records.AreStoredAsync(store, StoppingToken)
-        )
-        {
-            (_records, _history) = (loaded.Records, loaded.Run.History);
-        }
-        else
-        {
-            loaded = null;
-            _records = new WorkflowRecords(Address.Function, _id);
-            _history = await _records.LoadAsync(store, StoppingToken);
-        }
-
-        _saved = _history.Count;
-        return loaded;
+        inputs.Insert(0, HistoryItem.Start(turn.NowMs, turn.Event.Payload));
+        return true;
     }
 
     /// <summary>
@@ -270,19 +291,24 @@ internal sealed partial class WorkflowTurn(
     {
         if (loaded is null)
         {
-            var flow = new WorkflowContext(Address, _id);
+            var flow = new WorkflowContext(turn.Address, turn.Id);
             var code = definition.Code;
-            var run = new WorkflowRun(_history, _status.LastStep, payload => code(flow, payload));
-            loaded = new LoadedWorkflow(_records, run, flow);
+            var run = new WorkflowRun(
+                journal.History,
+                journal.Status.LastStep,
+                payload => code(flow, payload)
+            );
+            loaded = new LoadedWorkflow(journal.Records, run, flow);
         }
 
-        loaded.Context.Turn = this;
-        _run = loaded.Run;
-        _run.EarliestMs = input.Kind == WorkflowInputKind.Rewind ? NowMs : 0;
-        IsReplaying = true;
-        _run.Advance();
-        IsReplaying = false;
-        _run.Closed.Clear();
+        var operations = loaded.Context.Turn = new(turn, journal, loaded.Run)
+        {
+            IsReplaying = true,
+        };
+        loaded.Run.EarliestMs = turn.Input.Kind == WorkflowInputKind.Rewind ? turn.NowMs : 0;
+        loaded.Run.Advance();
+        operations.IsReplaying = false;
+        loaded.Run.Open.Closed.Clear();
         return loaded;
     }
 
@@ -292,136 +318,16 @@ internal sealed partial class WorkflowTurn(
     /// </summary>
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
-        await SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-        _status = _status with { LastStep = _run.LastStep };
-        _history = [.. _history.Take(at), new HistoryItem(HistoryKind.Abandoned, 0, NowMs)];
+        await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+        journal.Truncate(at);
+        journal.History.Add(new HistoryItem(HistoryKind.Abandoned, 0, turn.NowMs));
         var loaded = Resume(null);
-        if (_run.BlockedReason is null)
+        if (loaded.Run.BlockedReason is null)
         {
-            _records.RemoveAll();
-            _saved = 0;
-            _mustSave = _isStatusOutdated = true;
+            journal.RemoveRecords();
+            journal.MustSave = journal.IsStatusOutdated = true;
         }
 
         return loaded;
-    }
-
-    /// <summary>
-    /// Caches a workflow in memory if a later turn can resume the workflow without a replay.
-    /// </summary>
-    private void CacheIfReusable(LoadedWorkflow? loaded)
-    {
-        // A workflow is not cached if its code has resolved scoped services outside a step. They are
-        // disposed when the turn ends, so the code must be replayed to resolve them again.
-        if (
-            loaded is { Run: { HasEnded: false, BlockedReason: null }, Records.Waiting: [] }
-            && !_usesScope
-            && !_status.HasEnded
-        )
-        {
-            loaded.Context.Turn = null;
-            definition.Cache.Put(_id, loaded);
-        }
-    }
-
-    /// <summary>
-    /// Passes an input to the workflow's code, unless the input belongs to a step that has already
-    /// ended.
-    /// </summary>
-    private async ValueTask DeliverAsync(HistoryItem item)
-    {
-        if (item.Kind == HistoryKind.Cancelled && _run.CanBeCancelled)
-        {
-            await SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-        }
-
-        if (item.Step == 0 || _run.IsOpen(item.Step))
-        {
-            Add(item);
-        }
-    }
-
-    /// <summary>
-    /// Passes an input to the workflow's code, and stops what the code no longer waits for.
-    /// </summary>
-    private void Add(HistoryItem item)
-    {
-        _run.Add(item);
-        foreach (var step in _run.Closed.ToArray())
-        {
-            Abandon(step.Number);
-            if (step.IsDropped && step.Item.Child is not null)
-            {
-                SignalChild(step.Item, WorkflowInputKind.Cancel, default);
-            }
-
-            if (step.Item.DueMs != 0)
-            {
-                _endedPauses.Add((step.Number, step.Item.DueMs));
-            }
-        }
-
-        _run.Closed.Clear();
-    }
-
-    /// <summary>
-    /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or
-    /// about to restart with <c>ContinueAsNew</c>.
-    /// </summary>
-    private void Conclude(bool isPaused)
-    {
-        _status = _status with { Steps = _run.Steps, Undone = _run.Undone };
-        if (!_run.HasEnded)
-        {
-            if (isPaused)
-            {
-                Wake();
-            }
-
-            PutUnfinished();
-        }
-        else if (_run.Result is not { } result)
-        {
-            var state = _run.IsCancelled ? WorkflowState.Cancelled : WorkflowState.Failed;
-            End(state, _run.Error, null, _run.StackTrace is { } trace ? ToStored(trace) : null);
-        }
-        else if (_run.NextInput is { } next)
-        {
-            ContinueAsNew(next);
-        }
-        else
-        {
-            End(WorkflowState.Succeeded, null, result);
-        }
-    }
-
-    /// <summary>
-    /// Called when the workflow's code cannot continue. Stores new inputs for later delivery, and
-    /// leaves the recorded steps unchanged.
-    /// </summary>
-    private void Stop(List<HistoryItem> inputs)
-    {
-        foreach (var item in inputs.Skip(_records.Waiting.Count))
-        {
-            _records.AppendWaiting(_cause, item);
-        }
-
-        // If the code does not match the history, check again later. Matching code can become
-        // available after a deployment, or after the partition moves to another node.
-        var isRecheck = input.Kind == WorkflowInputKind.Recheck;
-        var wasStopped = _status.State == WorkflowState.NeedsAttention;
-        if (_run.DivergedAt is not null && (isRecheck || !wasStopped))
-        {
-            var checks = isRecheck ? input.Step + 1 : 0;
-            SendSelf(
-                new WorkflowInput(WorkflowInputKind.Recheck, checks),
-                WorkflowLimits.RecheckDelay(checks)
-            );
-        }
-
-        if (!isRecheck || _status.Error != _run.BlockedReason)
-        {
-            PutUnfinished();
-        }
     }
 }

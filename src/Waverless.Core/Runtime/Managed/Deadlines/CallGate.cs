@@ -44,6 +44,10 @@ internal struct CallGate
     public bool TryEnter(FunctionAddress function) =>
         Interlocked.CompareExchange(ref _state, Busy, 0) == 0 || TryEnterConcurrent(function);
 
+    /// <inheritdoc cref="EnterAsync"/>
+    public ValueTask WaitAsync(FunctionAddress function) =>
+        TryEnter(function) ? default : new ValueTask(EnterAsync(function));
+
     /// <summary>Waits for all earlier reads and writes, then starts a read or write.</summary>
     /// <exception cref="InvalidOperationException">The invocation has ended.</exception>
     public Task EnterAsync(FunctionAddress function)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 
 namespace Waverless.Workflows;
@@ -96,6 +97,37 @@ internal sealed class TurnScheduler : SynchronizationContext
             AppDomain.CurrentDomain.FirstChanceException -= OnThrown;
         }
     }
+
+    /// <summary>Throws if the calling code is not the workflow's own code.</summary>
+    public void EnsureCurrent()
+    {
+        if (!IsCurrent)
+        {
+            throw new InvalidOperationException(
+                "The context of a workflow can be used only by the workflow's own code, not in a step or "
+                    + "after waiting for a task that the context did not return."
+            );
+        }
+    }
+
+    /// <summary>
+    /// Resumes the code that awaits a step. Clears the synchronization context first. Otherwise, code
+    /// that uses <c>ConfigureAwait(false)</c> would resume on the thread pool.
+    /// </summary>
+    public static void Continue(Action end)
+    {
+        var current = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        end();
+        SynchronizationContext.SetSynchronizationContext(current);
+    }
+
+    /// <summary>
+    /// Awaits a task so that the continuation runs synchronously on the thread that completes the task. User
+    /// code that awaits with <c>ConfigureAwait(false)</c> then stays on the workflow's thread.
+    /// </summary>
+    public static ConfiguredTaskAwaitable<T> ContinueInline<T>(Task<T> task) =>
+        task.ConfigureAwait(false);
 
     private void RunInline(Action code)
     {

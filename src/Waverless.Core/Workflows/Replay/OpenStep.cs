@@ -62,6 +62,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Error of the last failed attempt as UTF-8. Empty if there is none.</summary>
     public ReadOnlyMemory<byte> LastError { get; set; }
 
+    /// <summary>Creates a step that is not part of the history and never runs.</summary>
+    public static OpenStep Unrecorded(HistoryKind kind) => new(new HistoryItem(kind, 0, 0));
+
     /// <summary>
     /// Returns whether an event's data is valid for this waiting step. If not, records the reason.
     /// </summary>

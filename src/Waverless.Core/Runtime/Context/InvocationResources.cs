@@ -1,0 +1,175 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Invocations;
+using Waverless.Kv.Logs;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Runtime;
+
+/// <summary>The deadline token and the service scope of an invocation, each created on first use.</summary>
+/// <remarks>
+/// This is a mutable struct, which saves an allocation per invocation. It must never be copied.
+/// </remarks>
+internal struct InvocationResources(
+    ManagedEnvironment environment,
+    Invocation call,
+    CancellationToken caller
+)
+{
+    private DeadlineSource? _deadline;
+    private IServiceScope? _scope;
+    private bool _isReleased;
+
+    public readonly ManagedEnvironment Environment => environment;
+
+    public readonly Invocation Call => call;
+
+    /// <summary>Cancelled when the caller cancels the invocation or the node stops.</summary>
+    public CancellationToken CallerToken => caller;
+
+    /// <summary>
+    /// Token that is cancelled at the deadline or when the caller cancels the invocation.
+    /// </summary>
+    public CancellationToken InterruptToken => Deadline.Token;
+
+    /// <summary>
+    /// Whether the function has requested its cancellation token and can therefore react to its deadline.
+    /// </summary>
+    public bool ObservesCancellation { get; set; }
+
+    /// <summary>Whether the deadline token was created and has been cancelled.</summary>
+    public bool DeadlineFired => _deadline is { } present && present.Token.IsCancellationRequested;
+
+    // Token for store calls. It needs no deadline, because the invocation host limits the duration of
+    // these calls. A cancelled function can still read and write, for example to undo its changes.
+    public CancellationToken WaitToken
+    {
+        get
+        {
+            var token = _deadline?.Token ?? caller;
+            return token.IsCancellationRequested ? CancellationToken.None : token;
+        }
+    }
+
+    /// <summary>
+    /// Database transaction of the function. Null if the function has not requested one.
+    /// </summary>
+    public ISharedTransaction? Transaction => Transactions?.Transaction;
+
+    private ITransactionScope? Transactions =>
+        environment.HasTransactions && _scope is { } scope ? TransactionsOf(scope) : null;
+
+    private DeadlineSource Deadline
+    {
+        get
+        {
+            if (_deadline is { } present)
+            {
+                return present;
+            }
+
+            var fresh = environment.Deadlines.Rent(call.Deadline, caller);
+            var first = Interlocked.CompareExchange(ref _deadline, fresh, null);
+            if (first is null)
+            {
+                return fresh;
+            }
+
+            environment.Deadlines.Return(fresh);
+            return first;
+        }
+    }
+
+    /// <summary>Returns the service scope. Its clients and its transaction belong to the context.</summary>
+    public IServiceScope GetScope(FunctionContext context)
+    {
+        if (_isReleased)
+        {
+            throw CallGate.Ended(call.Address);
+        }
+
+        if (_scope is { } present)
+        {
+            return present;
+        }
+
+        (context.Host as InvocationHost)?.ExpectLogs();
+        var fresh = environment.Scopes.CreateScope();
+        environment.Carried?.Write(fresh.ServiceProvider, call.Carried);
+        if (environment.HasClients)
+        {
+            fresh.ServiceProvider.GetRequiredService<FunctionCaller>().Context = context;
+        }
+
+        if (environment.HasTransactions)
+        {
+            TransactionsOf(fresh).Open(context);
+        }
+
+        var first = Interlocked.CompareExchange(ref _scope, fresh, null);
+        if (first is null)
+        {
+            return fresh;
+        }
+
+        fresh.Dispose();
+        return first;
+    }
+
+    /// <summary>Connects to the database before the function requests its transaction.</summary>
+    public ValueTask ConnectAsync(FunctionContext context) =>
+        TransactionsOf(GetScope(context)).ConnectAsync(Deadline.Token);
+
+    /// <summary>
+    /// Returns the database error that caused an exception in the function. Null if the exception has
+    /// another cause.
+    /// </summary>
+    public TransactionFailure? FailureOf(Exception exception) => Transactions?.FailureOf(exception);
+
+    /// <summary>
+    /// Releases the resources of the invocation. Must not be called before the function has ended.
+    /// </summary>
+    public ValueTask ReleaseAsync()
+    {
+        _isReleased = true;
+        if (Interlocked.Exchange(ref _deadline, null) is { } rented)
+        {
+            environment.Deadlines.Return(rented);
+        }
+
+        if (_scope is null)
+        {
+            return ValueTask.CompletedTask;
+        }
+
+        if (_scope is IAsyncDisposable asynchronous)
+        {
+            return asynchronous.DisposeAsync();
+        }
+
+        _scope.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>
+    /// Throws if the function has replaced a carried value, because its receivers would get the old value.
+    /// </summary>
+    public void DemandCarriedUnchanged()
+    {
+        if (
+            environment.Carried is { } carried
+            && !_isReleased
+            && _scope is { } scope
+            && carried.FindChanged(scope.ServiceProvider, call.Carried) is { } name
+        )
+        {
+            throw new InvalidOperationException(
+                $"'{call.Address}' has changed the value '{name}' of CarryScoped(), but its calls, "
+                    + "messages and writes carry the value that it received. "
+                    + "Pass the new value in the payload."
+            );
+        }
+    }
+
+    private static ITransactionScope TransactionsOf(IServiceScope scope) =>
+        scope.ServiceProvider.GetRequiredService<ITransactionScope>();
+}

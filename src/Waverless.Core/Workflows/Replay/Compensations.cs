@@ -1,0 +1,57 @@
+using Waverless.Invocations;
+
+namespace Waverless.Workflows;
+
+/// <summary>The code that undoes a failed run, and the room that this code has in the history.</summary>
+internal sealed class Compensations(ReplayCursor cursor)
+{
+    private Stack<Func<Task>>? _pending;
+    private long _undoneFromBytes;
+
+    // The last step before the first compensation was added.
+    private long? _firstUndone;
+
+    /// <summary>Error that triggered the compensations. Null if the code has not failed.</summary>
+    public string? Cause { get; private set; }
+
+    /// <summary>Range of steps that the compensations undo. Null if no compensation has started.</summary>
+    public StepRange? Undone { get; private set; }
+
+    public void Add(Func<Task> undo)
+    {
+        _firstUndone ??= cursor.LastBegun;
+        (_pending ??= new()).Push(undo);
+    }
+
+    /// <summary>Records a failure, and returns the compensations from the newest to the oldest.</summary>
+    public IEnumerable<Func<Task>> Unwind(string error)
+    {
+        Cause = error;
+        Undone = _firstUndone is { } first ? new(first, cursor.LastBegun) : null;
+        _undoneFromBytes = Math.Max(cursor.Bytes, WorkflowLimits.HistoryBytesMax);
+        while (_pending is { Count: > 0 })
+        {
+            yield return _pending.Pop();
+        }
+    }
+
+    /// <summary>Throws if the history has no room for another step.</summary>
+    public void EnsureWithinLimits()
+    {
+        var (stepsMax, bytesMax) = Cause is null
+            ? (WorkflowLimits.StepsMax, WorkflowLimits.HistoryBytesMax)
+            : (
+                WorkflowLimits.StepsMax + WorkflowLimits.CompensationStepsMax,
+                _undoneFromBytes + WorkflowLimits.CompensationBytesMax
+            );
+        if (cursor.Steps >= stepsMax || cursor.Bytes >= bytesMax)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.TooLarge,
+                $"The workflow has {cursor.Steps} steps and a history of {cursor.Bytes} bytes; it must "
+                    + $"stay below {stepsMax} steps and {bytesMax} bytes. "
+                    + "Call ContinueAsNew to begin a new history."
+            );
+        }
+    }
+}

@@ -1,0 +1,96 @@
+namespace Waverless.Workflows;
+
+/// <summary>The steps of a run that have begun and not ended.</summary>
+internal sealed class OpenSteps
+{
+    private static readonly Comparer<OpenStep> ByDueTime = Comparer<OpenStep>.Create(
+        (one, other) => (one.DueMs, one.Number).CompareTo((other.DueMs, other.Number))
+    );
+
+    private readonly SortedDictionary<long, OpenStep> _open = [];
+    private readonly SortedDictionary<long, OpenStep> _ready = [];
+    private readonly SortedSet<OpenStep> _waits = new(ByDueTime);
+
+    /// <summary>The steps in the order in which they began.</summary>
+    public IReadOnlyCollection<OpenStep> All => _open.Values;
+
+    public bool IsEmpty => _open.Count == 0;
+
+    /// <summary>Whether there are steps whose code is ready to be started.</summary>
+    public bool HasReadySteps => _ready.Count > 0;
+
+    /// <summary>The open pause or wait that is due first. Waits without a timeout come last.</summary>
+    public OpenStep? NextWait => _waits.Min;
+
+    /// <summary>Steps that have ended since the caller last cleared this list.</summary>
+    public List<OpenStep> Closed { get; } = [];
+
+    public bool Contains(long step) => _open.ContainsKey(step);
+
+    public OpenStep? Find(long step) => _open.GetValueOrDefault(step);
+
+    public void Add(OpenStep step)
+    {
+        _open.Add(step.Number, step);
+        if (step.Item.Kind == HistoryKind.Step)
+        {
+            _ready.Add(step.Number, step);
+        }
+        else if (step.IsWait)
+        {
+            _waits.Add(step);
+        }
+    }
+
+    /// <summary>Records a failed attempt. The step is not ready until <see cref="Retry"/>.</summary>
+    public void Postpone(OpenStep step, HistoryItem item)
+    {
+        step.FailedAttempts++;
+        step.LastError = item.Data;
+        _ready.Remove(step.Number);
+    }
+
+    public void Retry(OpenStep step) => _ready[step.Number] = step;
+
+    /// <summary>Removes and returns the next step that is ready to run. Null if there is none.</summary>
+    public OpenStep? TakeReadyStep()
+    {
+        if (_ready.Count == 0)
+        {
+            return null;
+        }
+
+        var step = _ready.Values.First();
+        _ready.Remove(step.Number);
+        return step;
+    }
+
+    public void Close(OpenStep step)
+    {
+        _open.Remove(step.Number);
+        _ready.Remove(step.Number);
+        _waits.Remove(step);
+        step.Registration.Unregister();
+        Closed.Add(step);
+    }
+
+    /// <summary>
+    /// Waits for the steps that the code has begun since its last input. They have not started, and would
+    /// never run if the workflow ended now.
+    /// </summary>
+    public Task FinishNewStepsAsync(int inputs) =>
+        Task.WhenAll(
+            _ready.Values.Where(step => step.InputsAtStart == inputs).Select(step => step.Ended)
+        );
+
+    /// <summary>Returns the step that should receive the named event.</summary>
+    /// <remarks>
+    /// If several steps are waiting, the newest one wins, because the workflow may have abandoned
+    /// the older ones with <c>Task.WhenAny</c>. However, if steps began with no input between them,
+    /// the first of these steps wins.
+    /// </remarks>
+    public OpenStep? FindWaitingStep(string name) =>
+        _open
+            .Values.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
+            .MaxBy(step => step.InputsAtStart);
+}

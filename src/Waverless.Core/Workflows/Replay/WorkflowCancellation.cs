@@ -1,0 +1,113 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+
+namespace Waverless.Workflows;
+
+/// <summary>
+/// Handles the cancellation of a workflow. No new steps start. Cancellation waits for the results of
+/// running steps and calls, so that the workflow can compensate for them.
+/// </summary>
+[SuppressMessage(
+    "Design",
+    "CA1001:Types that own disposable fields should be disposable",
+    Justification = "The token source has neither a timer nor linked tokens."
+)]
+internal sealed class WorkflowCancellation(OpenSteps open)
+{
+    private readonly CancellationTokenSource _cancellation = new();
+    private bool _isAbandoned;
+
+    // Cancelled steps whose exceptions are still pending. The exceptions are delayed while the
+    // workflow waits for running function calls. Null if no cancellation is pending.
+    private List<OpenStep>? _stopped;
+
+    public CancellationToken Token => _cancellation.Token;
+
+    public bool IsRequested { get; private set; }
+
+    /// <summary>Whether a cancellation waits for running steps and calls.</summary>
+    public bool IsPending => _stopped is not null;
+
+    /// <summary>Whether the cancellation has reached the workflow's code.</summary>
+    public bool IsDelivered { get; private set; }
+
+    public void Request() => (IsRequested, _stopped) = (true, []);
+
+    /// <summary>Closes the open steps that a pending cancellation does not wait for.</summary>
+    /// <param name="abandonsCalls">Whether to stop waiting for the results of running calls.</param>
+    /// <param name="running">Numbers of the steps whose code was running, separated by commas.</param>
+    public void StopSteps(bool abandonsCalls, string? running = null)
+    {
+        if (_stopped is null)
+        {
+            return;
+        }
+
+        _isAbandoned |= abandonsCalls;
+        var awaited = running
+            ?.Split(',')
+            .Select(number => long.Parse(number, CultureInfo.InvariantCulture))
+            .ToHashSet();
+        foreach (var step in open.All.ToList())
+        {
+            if (
+                abandonsCalls
+                || !(step.Item.Kind == HistoryKind.Call || awaited?.Contains(step.Number) == true)
+            )
+            {
+                Stop(step);
+            }
+        }
+    }
+
+    /// <summary>Closes a step. The step throws when the pending cancellation is delivered.</summary>
+    public void Stop(OpenStep step)
+    {
+        open.Close(step);
+        _stopped!.Add(step);
+    }
+
+    /// <summary>Returns a stopped step in place of a new step. Null if the new step may begin.</summary>
+    /// <remarks>
+    /// Cancellation lets writes, change markers and version markers run. The workflow does not await
+    /// these steps, so it would not notice if they were skipped. There is one exception: a
+    /// cancellation that abandons the running calls also stops writes.
+    /// </remarks>
+    public OpenStep? Intercept(HistoryKind kind)
+    {
+        if (
+            _stopped is null
+            || kind is HistoryKind.Change or HistoryKind.Version
+            || (kind == HistoryKind.Write && !_isAbandoned)
+        )
+        {
+            return null;
+        }
+
+        _stopped.Add(OpenStep.Unrecorded(kind));
+        return _stopped[^1];
+    }
+
+    /// <summary>Cancels the token and the stopped steps.</summary>
+    public void Deliver()
+    {
+        var steps = _stopped!;
+        _stopped = null;
+        IsDelivered = true;
+        _cancellation.Cancel();
+        foreach (var step in steps)
+        {
+            TurnScheduler.Continue(() => step.Cancel(CancellationToken.None));
+        }
+    }
+
+    /// <summary>Called when the code has ended. Returns whether its result must be discarded.</summary>
+    /// <param name="isAbandoned">Whether the history was abandoned at the end of the code.</param>
+    public bool End(bool isAbandoned)
+    {
+        isAbandoned |= _isAbandoned && IsPending;
+        IsDelivered |= isAbandoned;
+        _stopped = null;
+        return isAbandoned;
+    }
+}

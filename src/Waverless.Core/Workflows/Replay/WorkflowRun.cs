@@ -1,0 +1,479 @@
+using System.Globalization;
+using Waverless.Invocations;
+
+namespace Waverless.Workflows;
+
+/// <summary>
+/// Runs the code of a workflow with the recorded inputs until all branches are waiting. The same
+/// history always produces the same result. This class only collects the steps that the code starts.
+/// It does not execute them.
+/// </summary>
+internal sealed class WorkflowRun
+{
+    private const string ForeignTaskMessage =
+        "The code awaited a task that does not belong to the workflow. Use the methods of the "
+        + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
+
+    private const string ForeignTokenMessage =
+        "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
+        + "workflow's own code cancels.";
+
+    private readonly Func<ReadOnlyMemory<byte>, Task<InvocationResult>> _code;
+    private readonly TurnScheduler _scheduler = new();
+    private readonly UnreadEvents _events = new();
+    private Dictionary<string, bool>? _changes;
+    private RunFailures? _failures;
+    private int? _version;
+    private bool _readsToken;
+
+    /// <param name="history">Steps and inputs so far. This class appends new ones to the list.</param>
+    /// <param name="lastStep">Highest step number that earlier histories of the workflow used.</param>
+    /// <param name="code">Starts the code with its input.</param>
+    public WorkflowRun(
+        List<HistoryItem> history,
+        long lastStep,
+        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
+    )
+    {
+        (History, _code) = (history, code);
+        Cursor = new(history, lastStep);
+        Compensations = new(Cursor);
+        Cancellation = new(Open);
+        Branches = new(_scheduler, Cancellation.Token);
+    }
+
+    public List<HistoryItem> History { get; }
+
+    public ReplayCursor Cursor { get; }
+
+    public OpenSteps Open { get; } = new();
+
+    public Compensations Compensations { get; }
+
+    public WorkflowCancellation Cancellation { get; }
+
+    public Branches Branches { get; }
+
+    /// <summary>Lower bound for the timestamps of new steps, in Unix milliseconds.</summary>
+    /// <remarks>
+    /// A new step normally gets the time of the workflow's last input. When a failed workflow is
+    /// retried, that input can be days old. The retry therefore sets this bound to the current time.
+    /// </remarks>
+    public long EarliestMs { get; set; }
+
+    /// <summary>Whether the calling code is the workflow's own code, and not a step.</summary>
+    public bool IsCurrent => _scheduler.IsCurrent;
+
+    /// <summary>Time of the last input in Unix milliseconds.</summary>
+    public long NowMs { get; private set; }
+
+    public WorkflowSerializer Serializer { get; private set; }
+
+    /// <summary>Whether the workflow's code has ended.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Result of the workflow's code. Null if the code failed or has not ended.</summary>
+    public InvocationResult? Result { get; private set; }
+
+    /// <summary>Error of the workflow's code. Null if the code succeeded or has not ended.</summary>
+    public string? Error { get; private set; }
+
+    /// <inheritdoc cref="RunFailures.GetStackTrace"/>
+    public string? StackTrace => _failures?.GetStackTrace(Cancellation.IsDelivered);
+
+    /// <summary>Reason why the workflow's code cannot continue. Null if it can.</summary>
+    public string? BlockedReason { get; private set; }
+
+    /// <summary>
+    /// Index of the first history item that does not match the workflow's code. Null if all items match.
+    /// </summary>
+    public int? DivergedAt { get; private set; }
+
+    /// <summary>
+    /// Input of the next run after <c>ContinueAsNew</c>. Null if the code has not called that method.
+    /// </summary>
+    public ReadOnlyMemory<byte>? NextInput { get; set; }
+
+    /// <summary>Events and cancellations that the workflow's code has not received.</summary>
+    public IEnumerable<HistoryItem> Unread =>
+        _events
+            .All.Concat(
+                History
+                    .Skip(Cursor.Position)
+                    .Where(item => item.Kind is HistoryKind.Raised or HistoryKind.Cancelled)
+            )
+            .Concat(
+                Cancellation.IsRequested && !Cancellation.IsDelivered
+                    ? [new HistoryItem(HistoryKind.Cancelled, 0, NowMs)]
+                    : []
+            );
+
+    /// <summary>
+    /// Whether the workflow can still be cancelled. False if it was already cancelled, is running its
+    /// compensations, or has ended.
+    /// </summary>
+    public bool CanBeCancelled =>
+        !Cancellation.IsRequested && Compensations.Cause is null && !HasEnded;
+
+    /// <summary>
+    /// Whether the calling code continues as if the workflow had not been cancelled. Code that reads the
+    /// token decides for itself, and histories of earlier releases contain the steps that followed.
+    /// </summary>
+    private bool HasMissedCancellation =>
+        _scheduler.HasMissedCancellation
+        && !_readsToken
+        && !Serializer.IsPlain
+        && Compensations.Cause is null;
+
+    /// <summary>Returns the workflow's cancellation token to its code or to a step.</summary>
+    public CancellationToken ReadToken()
+    {
+        if (IsCurrent)
+        {
+            _readsToken = true;
+        }
+
+        return Cancellation.Token;
+    }
+
+    /// <summary>Throws if the calling code is not the workflow's own code.</summary>
+    public void EnsureCurrent() => _scheduler.EnsureCurrent();
+
+    /// <summary>
+    /// Passes all remaining history items to the workflow's code, and resumes the code after each
+    /// one.
+    /// </summary>
+    public void Advance()
+    {
+        while (BlockedReason is null && !HasEnded && Cursor.SkipChanges() is { } item)
+        {
+            if (item.IsStep)
+            {
+                Diverge("nothing");
+                return;
+            }
+
+            Cursor.MoveNext();
+            _scheduler.Run(() => Receive(item));
+            if (Cancellation.IsPending && Open.IsEmpty && !HasEnded)
+            {
+                _scheduler.RunCancellation(Cancellation.Deliver);
+            }
+
+            if (_scheduler.WasResumedExternally)
+            {
+                BlockedReason ??= ForeignTaskMessage;
+            }
+        }
+
+        if (!HasEnded && Cursor.Position > 0 && Open.IsEmpty)
+        {
+            BlockedReason ??= ForeignTaskMessage;
+        }
+    }
+
+    /// <summary>Adds an input to the history and passes it to the workflow's code.</summary>
+    public void Add(HistoryItem input)
+    {
+        History.Add(input);
+        Advance();
+    }
+
+    /// <summary>
+    /// Begins a new step. During a replay, returns the step that the history has recorded.
+    /// </summary>
+    /// <param name="kind">Kind of the step.</param>
+    /// <param name="name">Name of the step.</param>
+    /// <param name="create">Adds the details to a new step.</param>
+    /// <param name="open">Creates the <see cref="OpenStep"/> for the step's history item.</param>
+    /// <exception cref="InvalidOperationException">The caller is not the workflow's code.</exception>
+    /// <exception cref="InvocationRefusedException">The history is too long.</exception>
+    public OpenStep Begin(
+        HistoryKind kind,
+        string name,
+        Func<HistoryItem, HistoryItem>? create = null,
+        Func<HistoryItem, OpenStep>? open = null
+    )
+    {
+        EnsureCurrent();
+        if (BlockedReason is not null || HasEnded)
+        {
+            return OpenStep.Unrecorded(kind);
+        }
+
+        if (Cursor.TrySkipAbandoned())
+        {
+            RequestCancellation(abandonsCalls: true);
+        }
+
+        var token = Branches.Current;
+        if (
+            (token.IsCancellationRequested || HasMissedCancellation)
+            && kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Sleep or HistoryKind.Wait
+        )
+        {
+            return Branches.Skip(kind, Cursor.Position, token);
+        }
+
+        if (Cancellation.Intercept(kind) is { } stopped)
+        {
+            return stopped;
+        }
+
+        // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
+        // replay must throw the same exception.
+        Compensations.EnsureWithinLimits();
+        var item = kind == HistoryKind.Change ? Cursor.Next : Cursor.SkipChanges();
+        if (item is null)
+        {
+            item = new HistoryItem(kind, Cursor.LastStep + 1, Math.Max(NowMs, EarliestMs))
+            {
+                Name = name,
+            };
+            item = create?.Invoke(item) ?? item;
+            Cursor.Append(item);
+        }
+        else if (item.Kind != kind || item.Name != name)
+        {
+            Diverge(HistoryItem.Describe(kind, name));
+            return OpenStep.Unrecorded(kind);
+        }
+
+        Cursor.MoveNext();
+        var step = open?.Invoke(item) ?? new OpenStep(item);
+        if (item.IsInstant)
+        {
+            step.End(item.IsRejected ? item with { Kind = HistoryKind.Failed, Type = null } : null);
+        }
+        else if (kind == HistoryKind.Wait && _events.Take(step) is { } raised)
+        {
+            step.End(raised);
+        }
+        else
+        {
+            step.InputsAtStart = Cursor.Inputs;
+            Open.Add(step);
+            DropOnCancellation(step, token);
+        }
+
+        return step;
+    }
+
+    /// <summary>
+    /// Returns whether this workflow uses the new code path for the change with the given name.
+    /// </summary>
+    public bool HasChanged(string name)
+    {
+        EnsureCurrent();
+        _changes ??= [];
+        if (_changes.TryGetValue(name, out var isChanged))
+        {
+            return isChanged;
+        }
+
+        isChanged = Cursor.TrySeekChange(name);
+        if (isChanged)
+        {
+            Begin(HistoryKind.Change, name);
+        }
+
+        _changes.Add(name, isChanged);
+        return isChanged;
+    }
+
+    /// <summary>
+    /// Returns the code version with which the workflow began. Stops the workflow if the current code
+    /// does not support that version.
+    /// </summary>
+    public int VersionOf(int current, int oldest)
+    {
+        EnsureCurrent();
+        if (_version is { } known)
+        {
+            return known;
+        }
+
+        var next = Cursor.Next;
+        var version = next switch
+        {
+            null or { Kind: HistoryKind.Abandoned } => current,
+            { Kind: HistoryKind.Version } => int.Parse(next.Name, CultureInfo.InvariantCulture),
+            _ => 1,
+        };
+        if (version < oldest || version > current)
+        {
+            DivergedAt ??= Cursor.Position;
+            BlockedReason ??=
+                $"The workflow began with version {version}, but the code supports only versions {oldest} "
+                + $"to {current}.";
+            version = current;
+        }
+        else if (next is null or { Kind: HistoryKind.Version })
+        {
+            Begin(HistoryKind.Version, version.ToString(CultureInfo.InvariantCulture));
+        }
+
+        _version = version;
+        return version;
+    }
+
+    private void Receive(HistoryItem item)
+    {
+        NowMs = Math.Max(NowMs, item.TimeMs);
+        switch (item.Kind)
+        {
+            case HistoryKind.Started:
+                Serializer = new(IsPlain: item.Type != HistoryItem.WholeValues);
+                _ = RunAsync(item.Data);
+                break;
+            case HistoryKind.Raised when Open.FindWaitingStep(item.Name) is { } waiting:
+                if (waiting.Accepts(item))
+                {
+                    End(waiting, item);
+                }
+                else
+                {
+                    History[Cursor.Position - 1] = item with { Type = HistoryItem.Rejected };
+                }
+
+                break;
+            case HistoryKind.Raised:
+                _events.Add(Cursor.Position, item);
+                break;
+            case HistoryKind.Cancelled:
+                RequestCancellation(abandonsCalls: false, running: item.Type);
+                break;
+            case HistoryKind.Abandoned:
+                RequestCancellation(abandonsCalls: true);
+                break;
+            default:
+                if (Open.Find(item.Step) is { } step)
+                {
+                    Receive(step, item);
+                }
+
+                break;
+        }
+    }
+
+    private void Receive(OpenStep step, HistoryItem item)
+    {
+        switch (item.Kind)
+        {
+            case HistoryKind.Retrying:
+                Open.Postpone(step, item);
+                break;
+            case HistoryKind.Fired when step.Item.Kind == HistoryKind.Step:
+                Open.Retry(step);
+                break;
+            case HistoryKind.Fired:
+                End(step, null);
+                break;
+            case HistoryKind.Failed when Cancellation.IsPending:
+                // The workflow is being cancelled, so treat the failed step as cancelled. Such a step
+                // usually failed because its child workflow was cancelled too.
+                Cancellation.Stop(step);
+                break;
+            default:
+                End(step, item);
+                break;
+        }
+    }
+
+    private void End(OpenStep step, HistoryItem? result)
+    {
+        Open.Close(step);
+        TurnScheduler.Continue(() => step.End(result));
+    }
+
+    private async Task RunAsync(ReadOnlyMemory<byte> input)
+    {
+        InvocationResult? result = null;
+        string? error = null;
+        try
+        {
+            var returned = await _code(input);
+            if (Open.HasReadySteps)
+            {
+                await Open.FinishNewStepsAsync(Cursor.Inputs);
+            }
+
+            result = returned;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            error = Record(failure);
+        }
+
+        if (Cancellation.End(Cursor.TrySkipAbandoned()))
+        {
+            (result, error) = (null, error ?? OpenStep.CancelledText);
+        }
+
+        // Awaited here, because another asynchronous method would change the order of a replay.
+        foreach (var undo in error is null ? [] : Compensations.Unwind(error))
+        {
+            try
+            {
+                await undo();
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                error += $" A compensation failed: {Record(failure)}";
+            }
+        }
+
+        (Result, Error) = (result, error);
+        if (BlockedReason is null && Cursor.FindRequiredStep() is >= 0 and var recorded)
+        {
+            Diverge("end", recorded);
+        }
+
+        HasEnded = BlockedReason is null;
+    }
+
+    private string Record(Exception failure) => (_failures ??= new()).Record(failure);
+
+    private void RequestCancellation(bool abandonsCalls, string? running = null)
+    {
+        if (CanBeCancelled)
+        {
+            Cancellation.Request();
+        }
+
+        Cancellation.StopSteps(abandonsCalls, running);
+    }
+
+    private void DropOnCancellation(OpenStep step, CancellationToken token)
+    {
+        if (!token.CanBeCanceled)
+        {
+            return;
+        }
+
+        step.Registration = token.Register(() =>
+        {
+            if (!IsCurrent)
+            {
+                BlockedReason ??= ForeignTokenMessage;
+            }
+            else if (Open.Contains(step.Number))
+            {
+                step.IsDropped = true;
+                Open.Close(step);
+                TurnScheduler.Continue(() => step.Cancel(token));
+            }
+        });
+    }
+
+    /// <summary>Stops the workflow because its code does not match the recorded history.</summary>
+    private void Diverge(string instead, int? recordedAt = null)
+    {
+        DivergedAt = Cursor.Position;
+        BlockedReason = Cursor.DescribeMismatch(instead, recordedAt);
+        if (Compensations.Cause is { } cause)
+        {
+            BlockedReason += $" The code failed: {WorkflowLimits.Truncate(cause)}";
+        }
+    }
+}

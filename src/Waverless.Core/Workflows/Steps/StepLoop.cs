@@ -1,0 +1,259 @@
+using System.Globalization;
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.Jobs;
+
+namespace Waverless.Workflows;
+
+/// <summary>
+/// Runs the steps of a turn, and meanwhile receives the messages that wait behind the turn's message.
+/// Otherwise, a workflow would notice neither a cancellation nor a timer until all its steps had ended.
+/// </summary>
+internal sealed class StepLoop(
+    TurnContext turn,
+    WorkflowJournal journal,
+    WorkflowTimers timers,
+    WorkflowRun run,
+    TurnProgress progress
+)
+{
+    private RunningSteps Running => progress.Running;
+
+    /// <summary>
+    /// Whether further steps must begin in another invocation, because this invocation has used half of its
+    /// timeout or the node is stopping.
+    /// </summary>
+    private bool ShouldYield =>
+        turn.StoppingToken.IsCancellationRequested
+        || turn.Host.Time.GetElapsedTime(turn.Call.StartTimestamp)
+            > turn.Call.Function.Limits.Timeout / 2;
+
+    /// <summary>
+    /// Runs steps until none is left. Returns false if the workflow must continue in another invocation.
+    /// </summary>
+    public async ValueTask<bool> RunAsync(StepRunner runner)
+    {
+        var isInterrupted = false;
+        try
+        {
+            while (true)
+            {
+                await TakeMessagesAsync();
+                if (progress.IsEnding || run.Cancellation.IsPending)
+                {
+                    Running.CancelAll(abandons: run.HasEnded || progress.Termination is not null);
+                }
+
+                var isReady = !progress.IsEnding && run.Open.HasReadySteps;
+                var mayStart = isReady && !ShouldYield && !Running.HoldsConnection;
+                if (!mayStart && Running.Count == 0)
+                {
+                    return !isReady && !isInterrupted;
+                }
+
+                while (!progress.IsEnding && (journal.MustSave || journal.HasUnsavedPause))
+                {
+                    progress.Save();
+                    await progress.CheckpointAsync();
+                }
+
+                if (mayStart)
+                {
+                    runner.StartSteps();
+                }
+
+                await Running.WaitAsync(orForMessage: true);
+                while (Running.TakeEnd() is { } end)
+                {
+                    Failpoints.Hit(Failpoint.StepRan);
+                    isInterrupted |= !await RecordAsync(end);
+                }
+            }
+        }
+        finally
+        {
+            if (turn.Host.Source is var (lane, running))
+            {
+                lane.Unwatch(running);
+            }
+
+            await KeepResultsAsync();
+        }
+    }
+
+    /// <summary>
+    /// Waits for the steps that are running after a commit has failed. The next attempt uses their results,
+    /// and does not overlap with them.
+    /// </summary>
+    private async ValueTask KeepResultsAsync()
+    {
+        while (Running.Count > 0)
+        {
+            await Running.WaitAsync(orForMessage: false);
+            var end = Running.TakeEnd();
+            if (end?.Sql is { } scope)
+            {
+                await scope.ReleaseAsync();
+            }
+            else if (end?.Outcome.Kind == HistoryKind.Completed)
+            {
+                progress.Keep(end.Outcome);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Passes the outcome of a step to the workflow's code. Returns false if the step must run again,
+    /// because the node cancelled it.
+    /// </summary>
+    private async ValueTask<bool> RecordAsync(StepEnd end)
+    {
+        if (end.Outcome.Kind != HistoryKind.Completed && turn.StoppingToken.IsCancellationRequested)
+        {
+            return false;
+        }
+
+        var outcome = end.Outcome;
+        if (end.Thrown is { } thrown && WantsStackTrace(outcome))
+        {
+            outcome = outcome with { Type = journal.ToStored(StackTraces.Of(thrown)) };
+        }
+
+        outcome = TurnInputs.LimitOutcome(outcome, run.Cursor.Bytes, turn.NowMs);
+        if (outcome.Kind == HistoryKind.Retrying && run.Cancellation.IsPending)
+        {
+            outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
+        }
+
+        if (outcome.Kind != HistoryKind.Completed && !run.Cancellation.IsPending)
+        {
+            turn.Host.Reports.CountStepFailure(turn.Address);
+        }
+
+        // A repeated error has no stack trace, and is not logged again.
+        if (outcome is { Kind: HistoryKind.Retrying, StackTrace: { } trace })
+        {
+            turn.Host.Reports.LogRetry(turn.Address, turn.Id, end.Name, trace);
+        }
+
+        if (end.Sql is not { } scope)
+        {
+            await progress.AcceptAsync(outcome, null);
+            return true;
+        }
+
+        try
+        {
+            // The step's result is committed together with the step's database transaction, and must
+            // be the first history item in that commit. Commit all earlier history items first.
+            while (journal.HasUnsaved)
+            {
+                progress.Save();
+                await progress.CheckpointAsync();
+            }
+
+            progress.Add(outcome);
+            progress.Save();
+            await progress.CheckpointAsync(
+                outcome.Kind == HistoryKind.Completed ? scope.Transaction : null
+            );
+            return true;
+        }
+        finally
+        {
+            await scope.ReleaseAsync();
+        }
+    }
+
+    /// <summary>
+    /// Returns whether the stack trace of an error should be stored: the history has room, and the error
+    /// is not a repetition between two retries.
+    /// </summary>
+    private bool WantsStackTrace(HistoryItem error) =>
+        run.Cursor.StackTraceChars < WorkflowLimits.StackTraceCharsMax
+        && !(
+            error.Kind == HistoryKind.Retrying
+            && run.Open.Find(error.Step) is { } step
+            && step.LastError.Span.SequenceEqual(error.Data.Span)
+        );
+
+    private async ValueTask TakeMessagesAsync()
+    {
+        if (!Running.TakeMessageSignal() || turn.Host.Source is not var (lane, running))
+        {
+            return;
+        }
+
+        // Timers come last, because their place in the queue is that of the commit that set them.
+        foreach (
+            var waiting in lane.Watch(running, Running.OnMessage)
+                .OrderBy(one => one.State == EventState.Delayed)
+        )
+        {
+            if (
+                waiting.IsConsumed
+                || WorkflowInput.Of(waiting.Record) is not { } message
+                || !progress.TryMarkSeen(waiting)
+            )
+            {
+                continue;
+            }
+
+            while (
+                !progress.IsEnding && timers.FindOverdue(run, message, waiting.Record) is { } fired
+            )
+            {
+                await progress.AcceptAsync(fired, null);
+            }
+
+            if (progress.IsEnding || message.Kind == WorkflowInputKind.Rewind)
+            {
+                // The later messages concern the workflow's next state.
+                lane.Unwatch(running);
+                return;
+            }
+
+            if (message.Kind == WorkflowInputKind.Terminate)
+            {
+                progress.Termination = waiting.Record.Payload;
+            }
+            else if (InputOf(message, waiting.Record) is { } item)
+            {
+                await progress.AcceptAsync(item, waiting);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the input that a waiting message contains. Null if its own turn must handle it.
+    /// </summary>
+    private HistoryItem? InputOf(WorkflowInput message, EventRecord record)
+    {
+        var isUsable = message.Kind switch
+        {
+            WorkflowInputKind.Cancel => run.CanBeCancelled,
+            _ when Math.Max(run.Cursor.Bytes, journal.Records.Bytes)
+                    >= WorkflowLimits.HistoryBytesMax => false,
+            WorkflowInputKind.Event => true,
+            WorkflowInputKind.Result or WorkflowInputKind.Failure => run.Open.Contains(
+                message.Step
+            ),
+            WorkflowInputKind.Timer => run.Open.Contains(message.Step)
+                && !timers.IsOfEarlierWorkflow(message, record)
+                && timers.TimeLeft(message) is null,
+            _ => false,
+        };
+        var item = isUsable
+            ? TurnInputs.ToHistoryItem(journal, turn.NowMs, message, record.Payload)
+            : null;
+        return item is { Kind: HistoryKind.Cancelled } && Running.Count > 0
+            ? item with
+            {
+                Type = string.Join(
+                    ',',
+                    Running.Numbers.Select(step => step.ToString(CultureInfo.InvariantCulture))
+                ),
+            }
+            : item;
+    }
+}

@@ -1,0 +1,178 @@
+using System.Text;
+using Waverless.Events;
+using Waverless.Invocations;
+
+namespace Waverless.Workflows;
+
+/// <summary>Runs the user code of steps, and converts its results and exceptions to outcomes.</summary>
+internal sealed class StepRunner(
+    TurnContext turn,
+    WorkflowDefinition definition,
+    WorkflowRun run,
+    RunningSteps steps
+)
+{
+    // Completes when the steps that began together on another thread have reached their first await.
+    private Task _lastStart = Task.CompletedTask;
+
+    /// <summary>Starts the steps that are ready.</summary>
+    public void StartSteps()
+    {
+        _lastStart = Task.CompletedTask;
+        while (run.Open.TakeReadyStep() is { } step)
+        {
+            var attempt = new StepAttempt(turn.Function.Resources.InterruptToken);
+            steps.Add(step.Number, attempt);
+            if (run.Cancellation.IsPending)
+            {
+                attempt.Cancel();
+            }
+
+            var scope = new StepScope(turn.Function, isOfStep: true);
+            var usesSql = definition.UsesSql(step.Item.Name);
+            attempt.Ended = ExecuteAsync(step, scope, usesSql, attempt);
+            if (!usesSql && scope.Transaction is not null)
+            {
+                // The step that was just started holds a database connection. Start no more steps for
+                // now, because they could block this thread while they wait for that connection.
+                steps.HoldsConnection = true;
+                return;
+            }
+        }
+    }
+
+    private async Task<StepEnd> ExecuteAsync(
+        OpenStep step,
+        StepScope scope,
+        bool usesSql,
+        StepAttempt attempt
+    )
+    {
+        HistoryItem outcome;
+        Exception? thrown = null;
+        var hasChangedRows = false;
+        try
+        {
+            scope.Enter();
+            if (usesSql)
+            {
+                await scope.ConnectAsync(attempt.Token);
+            }
+
+            outcome = OutcomeOf(step, await RunCodeAsync(step, attempt, usesSql));
+            if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
+            {
+                definition.AddSqlStep(step.Item.Name);
+                hasChangedRows = await transaction.CompleteAsync();
+                if (transaction.Failure is { } failure)
+                {
+                    throw new InvocationRefusedException(failure.Status, failure.Reason);
+                }
+            }
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            (outcome, thrown, hasChangedRows) = (OutcomeOf(step, failure), failure, false);
+        }
+
+        if (!hasChangedRows)
+        {
+            await scope.ReleaseAsync();
+        }
+
+        var end = new StepEnd(step.Item.Name, outcome, hasChangedRows ? scope : null, thrown);
+        steps.OnEnded(end);
+        return end;
+    }
+
+    private async Task<byte[]> RunCodeAsync(OpenStep step, StepAttempt attempt, bool usesSql)
+    {
+        var available = turn.Call.Function.Limits.Timeout / 2;
+        if (step.Timeout > available)
+        {
+            throw new StepFailedException(
+                $"The step '{step.Item.Name}' has the timeout {step.Timeout}, but the workflow allows "
+                    + $"{available}. Pass f => f.Timeout(...) with twice the step's timeout to AddWorkflow."
+            );
+        }
+
+        Task<byte[]> Start() => TurnScheduler.RunOutside(() => step.Code!(attempt.Token));
+
+        // A step with SQL has waited for its connection, and must not use the state of the turn here.
+        if (step.Timeout is null && (usesSql || run.Open.NextWait is null))
+        {
+            return await Start();
+        }
+
+        // Code that blocks its thread must not keep the turn from receiving a timeout or an event. The steps
+        // therefore start on another thread, but still one at a time.
+        var started = new TaskCompletionSource();
+        if (!usesSql)
+        {
+            await Interlocked.Exchange(ref _lastStart, started.Task);
+        }
+
+        using var ended = new CancellationTokenSource();
+        var timeout = step.Timeout ?? Timeout.InfiniteTimeSpan;
+        var expired = Task.Delay(timeout, turn.Host.Time, ended.Token);
+        var starting = Task.Factory.StartNew(
+            Start,
+            new CancellationToken(canceled: attempt.IsAbandoned),
+            TaskCreationOptions.None,
+            TaskScheduler.Current
+        );
+        await Task.WhenAny(starting, expired);
+        started.SetResult();
+        var running = starting.Unwrap();
+        await Task.WhenAny(running, expired);
+        ended.Cancel();
+        if (!running.IsCompleted)
+        {
+            attempt.Cancel();
+            throw new InvocationRefusedException(
+                InvocationStatus.TimedOut,
+                $"The step '{step.Item.Name}' did not end within {timeout}."
+            );
+        }
+
+        return await running;
+    }
+
+    private HistoryItem OutcomeOf(OpenStep step, byte[] result) =>
+        result.Length <= WorkflowLimits.ResultBytesMax
+            ? new HistoryItem(HistoryKind.Completed, step.Number, turn.NowMs) { Data = result }
+            : Failure(
+                step.Number,
+                $"The result has {result.Length} bytes; expected at most {WorkflowLimits.ResultBytesMax}."
+            );
+
+    private HistoryItem OutcomeOf(OpenStep step, Exception failure)
+    {
+        var text = RunFailures.TextOf(failure);
+        if (failure is StepFailedException)
+        {
+            return Failure(step.Number, failure.Message);
+        }
+
+        var error =
+            failure is InvocationRefusedException refused ? ErrorClasses.Of(refused.Status)
+            : failure is OperationCanceledException && turn.Function.Resources.DeadlineFired
+                ? ErrorClass.TimedOut
+            : ErrorClass.Failed;
+        var attempts = step.FailedAttempts + 1;
+        var retry = turn.Call.Function.Retry;
+        if (turn.Host.Retries.GetDelay(attempts, retry, error, step.AttemptsMax) is not { } wait)
+        {
+            return Failure(step.Number, text);
+        }
+
+        return new HistoryItem(HistoryKind.Retrying, step.Number, turn.NowMs)
+        {
+            Data = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(text)),
+            DueMs = turn.NowMs + (long)wait.TotalMilliseconds,
+        };
+    }
+
+    private HistoryItem Failure(long step, string text) =>
+        HistoryItem.Failure(step, turn.NowMs, text);
+}

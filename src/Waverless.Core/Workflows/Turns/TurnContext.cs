@@ -1,0 +1,76 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv.Logs;
+using Waverless.Runtime;
+
+namespace Waverless.Workflows;
+
+/// <summary>The invocation in which a turn runs: its message, its host and its services.</summary>
+internal sealed class TurnContext
+{
+    private StepScope? _ownScope;
+
+    public TurnContext(FunctionContext context, WorkflowInput input)
+    {
+        (Function, Input) = (context, input);
+        Host =
+            context.Host as IWorkflowHost
+            ?? throw new NotSupportedException("This host does not support workflows.");
+        Id = Encoding.UTF8.GetString(Event.OrderingKey.Span);
+        Cause = Call.EventId.ToString();
+        Outbox = new(Address, Call.Home, Id);
+    }
+
+    public FunctionContext Function { get; }
+
+    public WorkflowInput Input { get; }
+
+    public IWorkflowHost Host { get; }
+
+    public WorkflowOutbox Outbox { get; }
+
+    /// <summary>Id of the workflow.</summary>
+    public string Id { get; }
+
+    /// <summary>Id of the message, which the history records with the items of this turn.</summary>
+    public string Cause { get; }
+
+    /// <summary>Whether the workflow's own code has a service that ends with this turn.</summary>
+    public bool UsesScope { get; private set; }
+
+    public Invocation Call => Function.Call;
+
+    public EventRecord Event => Call.Event!;
+
+    public FunctionAddress Address => Call.Address;
+
+    public long NowMs => Now.ToUnixTimeMilliseconds();
+
+    public DateTimeOffset Now => Host.Time.GetUtcNow();
+
+    /// <summary>Cancelled when the node stops.</summary>
+    public CancellationToken StoppingToken => Function.Resources.CallerToken;
+
+    /// <summary>Returns the scope from which the workflow's own code gets a service.</summary>
+    /// <param name="type">Type of the service. Null for a keyed service.</param>
+    public IServiceProvider ScopeOf(Type? type)
+    {
+        var services = (_ownScope ??= new StepScope(Function, isOfStep: false)).Services;
+        UsesScope |= type is null || services.GetService<SingletonTypes>()?.Contains(type) != true;
+        return services;
+    }
+
+    public ValueTask ReleaseAsync() => _ownScope?.ReleaseAsync() ?? default;
+
+    /// <summary>Commits the outbox without completing the message.</summary>
+    public async ValueTask CommitBatchAsync(ISharedTransaction? transaction)
+    {
+        using var use = Function.UseHost();
+        await Host.CheckpointAsync(Outbox.Batch, transaction);
+        Outbox.Batch.Clear();
+    }
+}

@@ -1,0 +1,124 @@
+using System.Text;
+using Waverless.Invocations;
+using Waverless.Jobs;
+
+namespace Waverless.Workflows;
+
+/// <summary>Decides whether a message concerns a workflow, and converts it to a history item.</summary>
+internal static class TurnInputs
+{
+    /// <summary>
+    /// Returns whether the incoming message can change a workflow with the given status.
+    /// </summary>
+    public static bool CanAffect(TurnContext turn, Workflow? status) =>
+        turn.Input.Kind switch
+        {
+            WorkflowInputKind.Start => !IsOutdatedStart(turn, status),
+            WorkflowInputKind.Announce => status is null,
+            WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
+            WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
+                status is not null,
+            _ => status is { HasEnded: false },
+        };
+
+    /// <summary>Returns the status of a workflow that the turn's message creates.</summary>
+    public static Workflow NewStatus(TurnContext turn) =>
+        new()
+        {
+            Id = turn.Id,
+            Function = turn.Address,
+            CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(
+                turn.Input.Step != 0 ? turn.Input.Step : turn.Event.CreatedMs
+            ),
+            Parent = ParentOf(turn.Input),
+        };
+
+    /// <summary>Returns the workflow that has sent a start. Null if the start has another sender.</summary>
+    public static ReplyAddress? ParentOf(WorkflowInput start) =>
+        start.Type is { } text ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(text)) : null;
+
+    /// <summary>
+    /// Converts a message to a history item. Null if the message only resumes the workflow's code.
+    /// </summary>
+    public static HistoryItem? ToHistoryItem(
+        WorkflowJournal journal,
+        long nowMs,
+        WorkflowInput message,
+        ReadOnlyMemory<byte> payload
+    )
+    {
+        HistoryKind? kind = message.Kind switch
+        {
+            WorkflowInputKind.Result => HistoryKind.Completed,
+            WorkflowInputKind.Failure => HistoryKind.Failed,
+            WorkflowInputKind.Event => HistoryKind.Raised,
+            WorkflowInputKind.Timer => HistoryKind.Fired,
+            WorkflowInputKind.Cancel => HistoryKind.Cancelled,
+            _ => null,
+        };
+        if (kind == HistoryKind.Raised && journal.Records.Bytes >= WorkflowLimits.StoredBytesMax)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.TooLarge,
+                $"The event '{message.Name}' was not passed to the workflow '{journal.Status.Id}', "
+                    + $"because its history is {journal.Records.Bytes} bytes long "
+                    + $"(limit: {WorkflowLimits.StoredBytesMax}). The "
+                    + "workflow must receive its events and call ContinueAsNew."
+            );
+        }
+
+        return kind is { } known
+            ? LimitOutcome(
+                new HistoryItem(known, message.Step, nowMs)
+                {
+                    Name = known == HistoryKind.Raised ? message.Name : "",
+                    Type =
+                        known == HistoryKind.Completed
+                        || (known == HistoryKind.Failed && HasRoomForStackTrace(journal))
+                            ? message.Type
+                            : null,
+                    Data = payload,
+                },
+                journal.Records.Bytes,
+                nowMs
+            )
+            : null;
+    }
+
+    /// <summary>
+    /// Replaces a step's outcome with a short error if the history is full. This can happen only
+    /// with parallel or retried steps.
+    /// </summary>
+    public static HistoryItem LimitOutcome(HistoryItem outcome, long historyBytes, long nowMs)
+    {
+        const string Full = "The history of the workflow is full. Call ContinueAsNew earlier.";
+        var isLong = outcome.Kind == HistoryKind.Retrying || outcome.Data.Length > Full.Length;
+        return outcome.Step != 0 && isLong && historyBytes >= WorkflowLimits.StoredBytesMax
+            ? HistoryItem.Failure(outcome.Step, nowMs, Full)
+            : outcome;
+    }
+
+    private static bool HasRoomForStackTrace(WorkflowJournal journal) =>
+        journal
+            .History.Concat(journal.Records.Waiting)
+            .Sum(item => (long)(item.StackTrace?.Length ?? 0)) < WorkflowLimits.StackTraceCharsMax;
+
+    /// <summary>
+    /// Returns whether a delayed start belongs to a workflow that was ended during the delay, and whose
+    /// status has expired or was replaced.
+    /// </summary>
+    private static bool IsOutdatedStart(TurnContext turn, Workflow? status)
+    {
+        var createdMs = status?.CreatedAt.ToUnixTimeMilliseconds();
+        if (turn.Input.Name != WorkflowMessage.Announced)
+        {
+            return turn.Input.Step != 0 && turn.Input.Step != createdMs;
+        }
+
+        // An earlier release creates the status with the time of the message.
+        var sentMs = Math.Max(turn.Input.Step, turn.Event.CreatedMs);
+        return status is null
+            ? turn.NowMs - sentMs > turn.Host.Records.Retention.TotalMilliseconds
+            : createdMs > sentMs;
+    }
+}

@@ -1,0 +1,244 @@
+using Waverless.Diagnostics;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv.Logs;
+
+namespace Waverless.Workflows;
+
+/// <summary>Passes inputs to the code of a workflow, and commits the history that results.</summary>
+internal sealed class TurnProgress(
+    TurnContext turn,
+    WorkflowJournal journal,
+    WorkflowTimers timers,
+    WorkflowRun run
+)
+{
+    // Messages that this turn has received, by the position of their input in the history.
+    private readonly Dictionary<int, PendingEvent> _taken = [];
+    private HashSet<EventId>? _seen;
+
+    // Messages that the next commit completes.
+    private readonly List<PendingEvent> _completed = [];
+
+    /// <summary>
+    /// Inputs that this turn has added since its last checkpoint. If the commit fails, the next attempt
+    /// passes them to the code again, so that finished steps do not run again.
+    /// </summary>
+    private readonly List<Input> _progress = [];
+
+    public RunningSteps Running { get; } = new();
+
+    /// <summary>Reason of a termination that has arrived. Null if there is none.</summary>
+    public ReadOnlyMemory<byte>? Termination { get; set; }
+
+    public bool IsEnding =>
+        run.HasEnded || run.BlockedReason is not null || Termination is not null;
+
+    /// <summary>Marks a waiting message as seen. Returns false if it was seen or recorded before.</summary>
+    public bool TryMarkSeen(PendingEvent message) =>
+        (_seen ??= []).Add(message.Id) && !journal.Records.HasRecorded(message.Id.ToString());
+
+    /// <summary>
+    /// Passes an input to the workflow's code, unless the input belongs to a step that has already
+    /// ended.
+    /// </summary>
+    public async ValueTask DeliverAsync(HistoryItem item)
+    {
+        if (item.Kind == HistoryKind.Cancelled && run.CanBeCancelled)
+        {
+            await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+        }
+
+        if (item.Step == 0 || run.Open.Contains(item.Step))
+        {
+            Add(item);
+        }
+    }
+
+    /// <summary>
+    /// Passes an input to the workflow's code, and stops what the code no longer waits for.
+    /// </summary>
+    public void Add(HistoryItem item)
+    {
+        run.Add(item);
+        foreach (var step in run.Open.Closed.ToArray())
+        {
+            Running.Abandon(step.Number);
+            if (step.IsDropped && step.Item.Child is not null)
+            {
+                turn.Outbox.SignalChild(step.Item, WorkflowInputKind.Cancel, default);
+            }
+
+            timers.Discard(step.Number, step.Item.DueMs);
+        }
+
+        run.Open.Closed.Clear();
+    }
+
+    /// <summary>Passes the outcome of a step, or the input of a waiting message, to the code.</summary>
+    public ValueTask AcceptAsync(HistoryItem item, PendingEvent? message)
+    {
+        Remember(new Input(journal.History.Count, item, message));
+        journal.MustSave = true;
+        if (message is not null)
+        {
+            _taken.Add(journal.History.Count, message);
+            (_seen ??= []).Add(message.Id);
+            journal.IsStatusOutdated = true;
+        }
+
+        return DeliverAsync(item);
+    }
+
+    /// <summary>Keeps the result of a step that ended after a failed commit for the next attempt.</summary>
+    public void Keep(HistoryItem result) => Remember(new Input(null, result, null));
+
+    /// <summary>Repeats the inputs that an earlier attempt could not commit.</summary>
+    public async ValueTask RestoreProgressAsync()
+    {
+        if (turn.Host.Source?.Event.Progress is not List<Input> earlier)
+        {
+            return;
+        }
+
+        foreach (var (position, item, message) in earlier)
+        {
+            if (position > journal.History.Count || IsEnding)
+            {
+                break;
+            }
+
+            if (
+                !(position < journal.History.Count)
+                && (item.Step == 0 || run.Open.Contains(item.Step))
+            )
+            {
+                await AcceptAsync(item, message);
+            }
+        }
+    }
+
+    /// <summary>Ends the waits that were due before this turn's message was sent, in order.</summary>
+    public async ValueTask EndOverdueWaitsAsync()
+    {
+        while (
+            journal.Records.Waiting.Count == 0
+            && timers.FindOverdue(run, turn.Input, turn.Event) is { } fired
+        )
+        {
+            Add(fired);
+
+            // With the message as their cause, these items would mark the message as received.
+            while (!Save($"due-{fired.Step}"))
+            {
+                await CheckpointAsync();
+            }
+
+            journal.MustSave = true;
+        }
+    }
+
+    /// <summary>
+    /// Adds the new history items and their effects to the next commit. Returns false if not all
+    /// items fit into that commit.
+    /// </summary>
+    /// <param name="cause">Recorded cause of the items. Null for this turn's message.</param>
+    public bool Save(string? cause = null)
+    {
+        var first = journal.Saved;
+        while (journal.HasUnsaved)
+        {
+            var item = journal.History[journal.Saved];
+            if (!turn.Outbox.TryRelease(item, isForced: journal.Saved == first))
+            {
+                break;
+            }
+
+            if (
+                item.DueMs != 0
+                && !run.HasEnded
+                && Termination is null
+                && run.Open.Contains(item.Step)
+            )
+            {
+                timers.SchedulePauseEnd(item);
+            }
+            else if (item.DueMs != 0)
+            {
+                timers.Omit(item.Step);
+            }
+
+            if (_taken.Remove(journal.Saved, out var message))
+            {
+                turn.Outbox.Batch.Commit.Complete(
+                    turn.Host.Source!.Value.Lane.Utf8Function,
+                    message.State,
+                    message.Position
+                );
+                _completed.Add(message);
+            }
+
+            journal.SaveNext(message?.Id.ToString() ?? cause ?? turn.Cause);
+        }
+
+        journal.MustSave = journal.HasUnsaved;
+        return !journal.MustSave;
+    }
+
+    /// <summary>
+    /// Commits new history items in checkpoints until the remaining items fit into the turn's final
+    /// commit.
+    /// </summary>
+    public async ValueTask SaveAllAsync()
+    {
+        while (!Save())
+        {
+            await CheckpointAsync();
+        }
+
+        // The final commit of a workflow rewrites all its records. If the history is large, commit
+        // the pending changes first to keep the final commit smaller. Only a checkpoint tells
+        // whether the messages that this turn has taken are completed.
+        if (
+            _completed.Count > 0
+            || (run.HasEnded && journal.Records.Bytes > WorkflowLimits.BytesPerCommit)
+        )
+        {
+            await CheckpointAsync();
+        }
+    }
+
+    /// <summary>
+    /// Commits the workflow's progress without completing the message that started this turn. After
+    /// a crash, the workflow resumes from this checkpoint.
+    /// </summary>
+    /// <param name="transaction">Database transaction that is part of the commit. Null for none.</param>
+    public async ValueTask CheckpointAsync(ISharedTransaction? transaction = null)
+    {
+        if (journal.IsStatusOutdated)
+        {
+            journal.PutUnfinished(run);
+        }
+
+        journal.Records.WriteTo(turn.Outbox.Batch.Commit);
+        await turn.CommitBatchAsync(transaction);
+        turn.Outbox.ResetSize();
+        _completed.ForEach(message => message.IsConsumed = true);
+        _completed.Clear();
+        _progress.RemoveAll(added => added.Position < journal.Saved);
+        Failpoints.Hit(Failpoint.StepRecorded);
+    }
+
+    private void Remember(Input added)
+    {
+        _progress.Add(added);
+        turn.Host.Source?.Event.Progress = _progress;
+    }
+
+    /// <param name="Position">
+    /// Index of the input in the history. Null for a step that ended after the commit had failed.
+    /// </param>
+    /// <param name="Item">The input.</param>
+    /// <param name="Message">The message that contained the input. Null for the outcome of a step.</param>
+    private sealed record Input(int? Position, HistoryItem Item, PendingEvent? Message);
+}

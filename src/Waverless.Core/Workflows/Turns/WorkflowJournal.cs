@@ -1,0 +1,195 @@
+using Waverless.Diagnostics;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.Workflows;
+
+/// <summary>The status and the history of a workflow, and how much of both a turn has stored.</summary>
+internal sealed class WorkflowJournal(
+    TurnContext turn,
+    Workflow initial,
+    WorkflowRecords records,
+    List<HistoryItem> history
+)
+{
+    private static readonly TimeSpan OneMillisecond = TimeSpan.FromMilliseconds(1);
+
+    // Error of the workflow before this turn, which was already logged.
+    private readonly string? _earlierError = initial.Error;
+
+    /// <summary>Status of the workflow. Only <see cref="Put"/> adds it to the next commit.</summary>
+    public Workflow Status { get; set; } = initial;
+
+    public WorkflowRecords Records => records;
+
+    public List<HistoryItem> History { get; } = history;
+
+    /// <summary>Number of history items that were already added to the records.</summary>
+    public int Saved { get; private set; } = history.Count;
+
+    public bool HasUnsaved => Saved < History.Count;
+
+    /// <summary>Whether the workflow has changes that must be stored before another step begins.</summary>
+    public bool MustSave { get; set; }
+
+    /// <summary>Whether the next commit must write the status, even if it is only a checkpoint.</summary>
+    public bool IsStatusOutdated { get; set; }
+
+    public bool HasStarted =>
+        History.Count > 0 || Records.Waiting.Exists(item => item.Kind == HistoryKind.Started);
+
+    /// <summary>Whether the workflow has a new timer, which must run while the steps do.</summary>
+    public bool HasUnsavedPause => History.FindIndex(Saved, item => item.DueMs != 0) >= 0;
+
+    /// <summary>
+    /// Remaining retention time of the workflow's records. Null if the workflow has not ended.
+    /// </summary>
+    public TimeSpan? Lifetime =>
+        Status is { HasEnded: true, EndedAt: { } ended }
+            ? ended + turn.Host.Records.Retention - turn.Now
+            : null;
+
+    public void PutUnfinished(WorkflowRun run) =>
+        Put(
+            Status with
+            {
+                State = run.BlockedReason is null
+                    ? WorkflowState.Running
+                    : WorkflowState.NeedsAttention,
+                Error = run.BlockedReason,
+                WaitsFor = run.BlockedReason is null
+                    ? [.. run.Open.All.Take(10).Select(step => step.ToString())]
+                    : [],
+            }
+        );
+
+    public void Put(Workflow status)
+    {
+        Status = status with { ChangedAt = turn.Now };
+        IsStatusOutdated = false;
+        var key = WorkflowRecords.KeyOf(turn.Address.Function, turn.Id);
+        var json = WorkflowJson.Write(Status);
+        if (Status.HasEnded)
+        {
+            var lifetime = (long)turn.Host.Records.Retention.TotalMilliseconds;
+            turn.Outbox.Batch.Commit.PutFor(key, json, lifetime, KeyArea.System);
+        }
+        else
+        {
+            turn.Outbox.Batch.Commit.Put(key, json, KeyArea.System);
+        }
+    }
+
+    /// <summary>Adds the first unsaved history item to the records.</summary>
+    public void SaveNext(string cause) => Records.Append(cause, History[Saved++]);
+
+    /// <summary>Removes the stored history, so that all items count as unsaved.</summary>
+    public void RemoveRecords()
+    {
+        Records.RemoveAll();
+        Saved = 0;
+    }
+
+    /// <summary>Keeps only the first items of the history. Step numbers are not used again.</summary>
+    public void Truncate(int count)
+    {
+        var lastStep = History.Aggregate(
+            Status.LastStep,
+            (last, item) => Math.Max(last, item.Step)
+        );
+        Status = Status with { LastStep = lastStep };
+        History.RemoveRange(count, History.Count - count);
+    }
+
+    /// <summary>
+    /// Cancels or terminates each child workflow. A child may receive the message twice if the node stops
+    /// during this method.
+    /// </summary>
+    public async ValueTask SignalChildrenAsync(
+        WorkflowInputKind kind,
+        ReadOnlyMemory<byte> reason,
+        long firstStep = 0
+    )
+    {
+        var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
+        foreach (
+            var call in History.Where(call =>
+                call.Child is not null && call.Step >= firstStep && !ended.Contains(call.Step)
+            )
+        )
+        {
+            turn.Outbox.SignalChild(call, kind, reason);
+            if (turn.Outbox.Batch.Messages.Count >= WorkflowLimits.MessagesPerCommit)
+            {
+                // The batch has reached the message limit for one commit, so commit it now. Do not
+                // save the history, because it does not contain this turn's inputs yet.
+                await turn.CommitBatchAsync(transaction: null);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Ends this turn of the workflow. The node commits the buffered writes after the invocation returns.
+    /// </summary>
+    /// <param name="cache">Workflows that are in memory.</param>
+    /// <param name="loaded">The workflow, if it can stay in memory. Otherwise null.</param>
+    public async ValueTask<InvocationResult> CommitAsync(
+        WorkflowCache cache,
+        LoadedWorkflow? loaded
+    )
+    {
+        using var use = turn.Function.UseHost();
+        var lifetime = Lifetime;
+        Records.WriteTo(
+            turn.Outbox.Batch.Commit,
+            lifetime < OneMillisecond ? OneMillisecond : lifetime
+        );
+        CacheIfReusable(cache, loaded);
+        if (
+            Status is { State: WorkflowState.NeedsAttention, Error: { } reason }
+            && reason != _earlierError
+        )
+        {
+            turn.Host.OnCommitted(() =>
+                turn.Host.Reports.LogStuck(turn.Address, turn.Id, Secrets().Mask(reason))
+            );
+        }
+
+        var result = await turn.Function.Host.CommitAsync(
+            turn.Outbox.Batch,
+            CancellationToken.None
+        );
+        return result.IsCommitted
+            ? InvocationResult.Completed()
+            : InvocationResult.Fail(
+                CommitFailures.StatusOf(result),
+                result.Reason ?? "The progress of the workflow was not committed."
+            );
+    }
+
+    /// <summary>Returns a stack trace without sensitive values, and within the size limit.</summary>
+    public string ToStored(string stackTrace) => StackTraces.Truncate(Secrets().Mask(stackTrace));
+
+    public InvocationSecrets Secrets() =>
+        WorkflowMask.SecretsOf(turn.Host.Catalog, turn.Address, WorkflowTimeline.Of(History));
+
+    /// <summary>
+    /// Caches a workflow in memory if a later turn can resume the workflow without a replay.
+    /// </summary>
+    private void CacheIfReusable(WorkflowCache cache, LoadedWorkflow? loaded)
+    {
+        // A workflow is not cached if its code has resolved scoped services outside a step. They are
+        // disposed when the turn ends, so the code must be replayed to resolve them again.
+        if (
+            loaded is { Run: { HasEnded: false, BlockedReason: null }, Records.Waiting: [] }
+            && !turn.UsesScope
+            && !Status.HasEnded
+        )
+        {
+            loaded.Context.Turn = null;
+            cache.Put(turn.Id, loaded);
+        }
+    }
+}

@@ -1,0 +1,254 @@
+using System.Text;
+using Waverless.Invocations;
+using Waverless.Jobs;
+
+namespace Waverless.Workflows;
+
+/// <summary>Changes the state of a workflow: ends or blocks it, or lets it begin again.</summary>
+internal sealed class WorkflowLifecycle(
+    TurnContext turn,
+    WorkflowJournal journal,
+    WorkflowTimers timers
+)
+{
+    /// <summary>
+    /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or
+    /// about to restart with <c>ContinueAsNew</c>.
+    /// </summary>
+    public void Conclude(WorkflowRun run, bool isPaused)
+    {
+        journal.Status = journal.Status with
+        {
+            Steps = run.Cursor.Steps,
+            Undone = run.Compensations.Undone,
+        };
+        if (!run.HasEnded)
+        {
+            if (isPaused)
+            {
+                turn.Outbox.SendSelf(new(WorkflowInputKind.Wake), TimeSpan.FromMilliseconds(1));
+            }
+
+            journal.PutUnfinished(run);
+        }
+        else if (run.Result is not { } result)
+        {
+            var state = run.Cancellation.IsDelivered
+                ? WorkflowState.Cancelled
+                : WorkflowState.Failed;
+            End(
+                state,
+                run.Error,
+                null,
+                run.StackTrace is { } trace ? journal.ToStored(trace) : null
+            );
+        }
+        else if (run.NextInput is { } next)
+        {
+            ContinueAsNew(run, next);
+        }
+        else
+        {
+            End(WorkflowState.Succeeded, null, result);
+        }
+    }
+
+    /// <summary>
+    /// Called when the workflow's code cannot continue. Stores new inputs for later delivery, and
+    /// leaves the recorded steps unchanged.
+    /// </summary>
+    public void Block(WorkflowRun run, List<HistoryItem> inputs)
+    {
+        foreach (var item in inputs.Skip(journal.Records.Waiting.Count))
+        {
+            journal.Records.AppendWaiting(turn.Cause, item);
+        }
+
+        // If the code does not match the history, check again later. Matching code can become
+        // available after a deployment, or after the partition moves to another node.
+        var isRecheck = turn.Input.Kind == WorkflowInputKind.Recheck;
+        var wasStopped = journal.Status.State == WorkflowState.NeedsAttention;
+        if (run.DivergedAt is not null && (isRecheck || !wasStopped))
+        {
+            var checks = isRecheck ? turn.Input.Step + 1 : 0;
+            turn.Outbox.SendSelf(
+                new WorkflowInput(WorkflowInputKind.Recheck, checks),
+                WorkflowLimits.RecheckDelay(checks)
+            );
+        }
+
+        if (!isRecheck || journal.Status.Error != run.BlockedReason)
+        {
+            journal.PutUnfinished(run);
+        }
+    }
+
+    public async ValueTask TerminateAsync(ReadOnlyMemory<byte> reason)
+    {
+        await journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
+        foreach (
+            var step in WorkflowTimeline.Of(journal.History).Where(step => step.EndedAt is null)
+        )
+        {
+            timers.Discard(step.Number, step.DueAt?.ToUnixTimeMilliseconds() ?? 0);
+        }
+
+        await timers.DeleteTimeoutsAsync();
+        End(WorkflowState.Terminated, Encoding.UTF8.GetString(reason.Span), null);
+    }
+
+    /// <summary>
+    /// Forgets the run that has ended. Its step numbers are not used again, because its calls can still
+    /// respond. The new creation time gives the new run its own ids and random numbers.
+    /// </summary>
+    public void Reset()
+    {
+        journal.Truncate(0);
+        journal.RemoveRecords();
+        var status = journal.Status.HasEnded ? journal.Status.Restarted(turn.Now) : journal.Status;
+        journal.Put(status with { WaitsFor = ["start"] });
+    }
+
+    /// <summary>
+    /// Removes a step and everything after it from the history, so that the workflow runs again from
+    /// that step.
+    /// </summary>
+    /// <returns>
+    /// The inputs to deliver to the workflow: first the removed items that are still needed, then
+    /// <paramref name="waiting"/>. A removed item is still needed if it is an event, or the outcome
+    /// of a step that stays in the history.
+    /// </returns>
+    public List<HistoryItem> Rewind(List<HistoryItem> waiting)
+    {
+        journal.Status = journal.Status with
+        {
+            State = WorkflowState.Running,
+            EndedAt = null,
+            Result = null,
+            StackTrace = null,
+        };
+        journal.IsStatusOutdated = true;
+        var cut =
+            turn.Input.Step == 0
+                ? Math.Min(1, journal.History.Count)
+                : journal.History.FindIndex(item => item.IsStep && item.Step == turn.Input.Step);
+        if (cut <= 0)
+        {
+            journal.Records.Rewrite();
+            return waiting;
+        }
+
+        var history = journal.History;
+        var steps = history
+            .Take(cut)
+            .Where(item => item.IsStep)
+            .Select(item => item.Step)
+            .ToHashSet();
+        var later = history
+            .Skip(cut)
+            .Where(item =>
+                item.Kind == HistoryKind.Raised || (!item.IsStep && steps.Contains(item.Step))
+            );
+        if (turn.Input.Step == 0)
+        {
+            history[0] = history[0] with { TimeMs = turn.NowMs };
+        }
+
+        if (!turn.Event.Payload.IsEmpty)
+        {
+            history[0] = history[0] with { Data = turn.Event.Payload };
+        }
+
+        List<HistoryItem> inputs = [.. later, .. waiting];
+        journal.Truncate(cut);
+        journal.RemoveRecords();
+        while (journal.HasUnsaved)
+        {
+            journal.SaveNext(turn.Cause);
+        }
+
+        journal.MustSave = true;
+        timers.RestartPauses(history.Concat(inputs));
+        return inputs;
+    }
+
+    public void End(
+        WorkflowState state,
+        string? error,
+        InvocationResult? result,
+        string? stackTrace = null
+    )
+    {
+        journal.Put(
+            journal.Status with
+            {
+                State = state,
+                Error = string.IsNullOrEmpty(error) ? null : WorkflowLimits.Truncate(error),
+                StackTrace = stackTrace,
+                Result = result,
+                WaitsFor = [],
+                EndedAt = turn.Now,
+            }
+        );
+        journal.Records.Rewrite();
+        turn.Host.OnCommitted(() => ReportEnd(error));
+        if (journal.Status.Parent is not { } parent)
+        {
+            return;
+        }
+
+        if (result is { } answer)
+        {
+            var type = ResponseHead.Join(answer.ContentType, answer.Head);
+            turn.Outbox.Reply(parent, WorkflowInputKind.Result, type, answer.Body);
+        }
+        else
+        {
+            var text =
+                journal.Status.Error ?? $"The workflow '{turn.Id}' ended in the state {state}.";
+            turn.Outbox.Reply(
+                parent,
+                WorkflowInputKind.Failure,
+                stackTrace,
+                Encoding.UTF8.GetBytes(text)
+            );
+        }
+    }
+
+    private void ReportEnd(string? error)
+    {
+        turn.Host.Reports.CountEnd(turn.Address, journal.Status.State.ToString());
+
+        // A cancelled workflow has a stack trace only if its code or a compensation has failed.
+        if (journal.Status is { State: WorkflowState.Failed } or { StackTrace: not null })
+        {
+            turn.Host.Reports.LogFailed(
+                turn.Address,
+                turn.Id,
+                $"{journal.Secrets().Mask(error ?? "")}\n{journal.Status.StackTrace}"
+            );
+        }
+    }
+
+    private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> next)
+    {
+        journal.Records.RemoveAll();
+        journal.Records.AppendWaiting(turn.Cause, HistoryItem.Start(turn.NowMs, next));
+        foreach (var unread in run.Unread)
+        {
+            journal.Records.AppendWaiting(turn.Cause, unread);
+        }
+
+        turn.Outbox.SendSelf(new WorkflowInput(WorkflowInputKind.Wake), TimeSpan.Zero);
+        journal.Put(
+            journal.Status with
+            {
+                State = WorkflowState.Running,
+                Error = null,
+                Continuations = journal.Status.Continuations + 1,
+                LastStep = run.Cursor.LastStep,
+                WaitsFor = [],
+            }
+        );
+    }
+}

@@ -1,0 +1,232 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.Workflows;
+
+/// <summary>Implements the operations of <see cref="WorkflowContext"/> during one turn.</summary>
+internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journal, WorkflowRun run)
+{
+    public WorkflowRun Run => run;
+
+    /// <summary>Whether the workflow's code is repeating what it has done before.</summary>
+    public bool IsReplaying { get; set; }
+
+    /// <summary>Services of the running step. Null outside a step.</summary>
+    public IServiceProvider? StepServices =>
+        run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
+
+    /// <inheritdoc cref="TurnContext.ScopeOf"/>
+    public IServiceProvider ScopeOf(Type? type) => turn.ScopeOf(type);
+
+    /// <summary>
+    /// Returns the bytes from which an id or random numbers are derived. The seed is different for
+    /// each workflow, changes with <c>ContinueAsNew</c>, and is stored before the first step runs.
+    /// </summary>
+    public byte[] Seed(string purpose)
+    {
+        var createdMs = journal.Status.CreatedAt.ToUnixTimeMilliseconds();
+        var seed = $"{turn.Address}/{turn.Id}/{createdMs}/{journal.Status.Continuations}/{purpose}";
+        return SHA256.HashData(Encoding.UTF8.GetBytes(seed));
+    }
+
+    public Task<HistoryItem?> BeginStep(string name, StepCode code, StepOptions? options)
+    {
+        EnsureValidName(name, nameof(name));
+        return run.Begin(
+            HistoryKind.Step,
+            name,
+            open: item => new OpenStep(item)
+            {
+                Code = code,
+                AttemptsMax = options?.Attempts,
+                Timeout = options?.Timeout,
+            }
+        ).Ended;
+    }
+
+    public Task<HistoryItem?> BeginWait(
+        string name,
+        TimeSpan? timeout,
+        Func<ReadOnlyMemory<byte>, string?>? refuse
+    )
+    {
+        EnsureValidName(name, nameof(name));
+        return run.Begin(
+            HistoryKind.Wait,
+            name,
+            item => timeout is { } time ? WithDueTime(item, time) : item,
+            item => new OpenStep(item) { Validator = refuse }
+        ).Ended;
+    }
+
+    public static HistoryItem WithDueTime(HistoryItem item, TimeSpan time) =>
+        time == Timeout.InfiniteTimeSpan
+            ? item
+            : item with
+            {
+                DueMs = Math.Min(
+                    item.TimeMs + (long)Math.Ceiling(Math.Max(0, time.TotalMilliseconds)),
+                    DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+                ),
+            };
+
+    public async Task<InvocationResult> Call(
+        string function,
+        ReadOnlyMemory<byte> payload,
+        bool isJson
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(function);
+        var ended = await TurnScheduler.ContinueInline(
+            BeginCall(function, payload.ToArray(), isJson).Ended
+        );
+        var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
+        return result.HttpStatus < 400
+            ? result
+            : throw new StepFailedException(
+                function,
+                $"'{function}' responded with status {result.HttpStatus}: "
+                    + WorkflowLimits.Truncate(result.Text)
+            );
+    }
+
+    /// <summary>
+    /// Serializes the result of a step. A failure throws <see cref="StepFailedException"/>, so that
+    /// the step, which has already run, is not retried.
+    /// </summary>
+    public static byte[] SerializeResult<T>(
+        WorkflowSerializer json,
+        string step,
+        T result,
+        JsonTypeInfo<T> type
+    )
+    {
+        try
+        {
+            return json.Write(result, type);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new StepFailedException(
+                $"The step '{step}' ran, but its result cannot be stored as JSON: {failure.Message}"
+            );
+        }
+    }
+
+    public static void EnsureValidName(string name, string parameter)
+    {
+        ArgumentNullException.ThrowIfNull(name, parameter);
+        if (WorkflowLimits.ValidateName(name) is { } why)
+        {
+            throw new ArgumentException($"The name '{name}' {why}.", parameter);
+        }
+    }
+
+    /// <summary>Adds writes and messages to the next commit.</summary>
+    /// <exception cref="InvocationRefusedException">The writes are not allowed.</exception>
+    public void Write(KvBatch batch)
+    {
+        var step = run.Begin(
+            HistoryKind.Write,
+            "",
+            item =>
+            {
+                var copy = new KvBatch();
+                copy.Append(batch);
+                return AddEffects(item.Step, copy) is { } error ? item with { Data = error } : item;
+            }
+        );
+        if (!step.Item.Data.IsEmpty)
+        {
+            var error = Encoding.UTF8.GetString(step.Item.Data.Span);
+            throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
+        }
+    }
+
+    /// <summary>Starts a workflow that is not a child of this workflow.</summary>
+    public void Start(string function, string id, byte[] payload)
+    {
+        var target = TargetOf(function);
+        var batch = new KvBatch();
+        batch.Add(
+            WorkflowMessage.Start(target.ToString(), id, payload) with
+            {
+                IsFromWorkflow = true,
+            }
+        );
+        Write(batch);
+    }
+
+    /// <summary>Calls a function or starts a child workflow. The result arrives as a message.</summary>
+    /// <param name="function">Address of the function, or the name of one in the same app.</param>
+    /// <param name="payload">Input of the function.</param>
+    /// <param name="isJson">Whether the input is JSON.</param>
+    private OpenStep BeginCall(string function, byte[] payload, bool isJson)
+    {
+        var target = TargetOf(function);
+        return run.Begin(
+            HistoryKind.Call,
+            target.ToString(),
+            item =>
+            {
+                var isWorkflow =
+                    turn.Host.Catalog.TryFind(target.App, target.Function, out var found)
+                    && found.Manifest.IsWorkflow;
+                var child = isWorkflow ? ChildId(item.Step) : null;
+                var batch = new KvBatch();
+                batch.Add(turn.Outbox.MessageOf(target, payload, isJson, item.Step, child));
+                if (AddEffects(item.Step, batch) is { } error)
+                {
+                    return item with { Type = HistoryItem.Rejected, Data = error };
+                }
+
+                return item with
+                {
+                    Type = child,
+                    Data = payload.Length <= WorkflowLimits.CallInputBytesMax ? payload : default,
+                };
+            }
+        );
+    }
+
+    private FunctionAddress TargetOf(string function) =>
+        FunctionAddress.TryParse(function, out var parsed)
+            ? parsed
+            : new FunctionAddress(turn.Address.App, function);
+
+    private string ChildId(long step)
+    {
+        // The child's id includes a hash of the parent's address. Otherwise, parent workflows with
+        // the same id but different functions would create the same child id.
+        var parent = SHA256.HashData(Encoding.UTF8.GetBytes(turn.Address.ToString())).AsSpan(0, 3);
+        var id = $"{turn.Id}-child-{step}-{Convert.ToHexStringLower(parent)}";
+        return WorkflowLimits.ValidateId(id) is null ? id : turn.Host.Records.NewKey();
+    }
+
+    /// <summary>Buffers the messages and writes of a new step until the step is saved.</summary>
+    /// <returns>
+    /// Null on success, or an error if a message or write is not allowed. The caller must record
+    /// the error so that every replay gets the same result.
+    /// </returns>
+    private byte[]? AddEffects(long step, KvBatch batch)
+    {
+        try
+        {
+            using var use = turn.Function.UseHost();
+            turn.Host.DemandAccess(batch);
+        }
+        catch (InvocationRefusedException refused)
+        {
+            return Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(refused.Message));
+        }
+
+        turn.Outbox.Hold(step, batch);
+        journal.MustSave = true;
+        return null;
+    }
+}
