@@ -1,5 +1,10 @@
+using System.ComponentModel;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Apps.Reading;
+using Waverless.Entities;
+using Waverless.Entities.Maintenance;
 using Waverless.Events;
 
 namespace Waverless.Runtime.Managed;
@@ -10,47 +15,61 @@ namespace Waverless.Runtime.Managed;
 /// All methods throw <see cref="ArgumentException"/> for invalid values. The exception's message
 /// names the function and the expected value.
 /// </summary>
-public sealed partial class FunctionBuilder
+public sealed class FunctionBuilder
 {
-    private readonly List<KeyTrigger> _triggers = [];
-    private readonly List<(KeyTriggerKind Kind, KeyTemplate Template)> _templates = [];
-    private readonly List<NeededService> _needs = [];
-    private readonly List<FunctionAddress> _sends = [];
-    private readonly List<KeyPatternGrant> _grants = [];
-    private readonly FunctionAddress _address;
-    private FunctionLimits _limits = FunctionLimits.Default;
-    private CommitMode? _commit;
-    private IsolationMode _isolation;
-    private FunctionTimer? _timer;
-    private bool _rpc;
-    private bool _messages;
-    private bool _isWorkflow;
-    private FunctionRetry _retry = FunctionRetry.Default;
-    private FunctionBatch? _batch;
-    private PoisonPolicy _onPoison;
-    private List<FunctionAddress>? _deadLettersOf;
-    private readonly List<string> _formerNames = [];
-    private bool _valueAtEvent;
-    private HistoryMode _history = HistoryMode.Full;
-    private readonly List<string> _sensitive = [];
+    private FunctionDeclaration _declared;
 
-    internal FunctionBuilder(FunctionAddress address) => _address = address;
+    internal FunctionBuilder(FunctionAddress address) =>
+        _declared = new(address, new() { Name = address.Function }, KeyPlaceholders.None, []);
+
+    /// <summary>The user's delegate, which can differ from the handler that calls the delegate.</summary>
+    internal Delegate? Code { get; set; }
+
+    /// <summary>Returns the options of the function's JSON context. Null if it has none.</summary>
+    internal Func<JsonSerializerOptions>? Json { get; set; }
+
+    private FunctionManifest Manifest => _declared.Manifest;
+
+    private EndpointDeclaration Endpoint => _declared.Endpoint;
+
+    private ManifestEditor Editor => new(_declared.Address, Manifest);
+
+    /// <summary>Adds a trigger for HTTP GET. The payload is the raw query string.</summary>
+    public FunctionBuilder Get() => Http(HttpVerb.Get);
+
+    /// <summary>Adds a trigger for HTTP GET requests with a route.</summary>
+    /// <param name="route"><inheritdoc cref="Http(HttpVerb, string)" path="/param[@name='route']"/></param>
+    public FunctionBuilder Get(string route) => Http(HttpVerb.Get, route);
+
+    /// <summary>Adds a trigger for HTTP POST. The payload is the request body.</summary>
+    public FunctionBuilder Post() => Http(HttpVerb.Post);
+
+    /// <summary>Adds a trigger for HTTP POST requests with a route.</summary>
+    /// <param name="route"><inheritdoc cref="Http(HttpVerb, string)" path="/param[@name='route']"/></param>
+    public FunctionBuilder Post(string route) => Http(HttpVerb.Post, route);
+
+    /// <summary>Adds a trigger for an HTTP method.</summary>
+    /// <param name="verb">HTTP method. Adding the same method again has no effect.</param>
+    public FunctionBuilder Http(HttpVerb verb) => With(Editor.AddHttp(verb, null));
+
+    /// <summary>Adds a trigger for requests with an HTTP method and a route.</summary>
+    /// <param name="verb">HTTP method.</param>
+    /// <param name="route">
+    /// ASP.NET Core route template. The route is prefixed with the app name unless it begins with a
+    /// slash. For example, in the app <c>hr</c>, <c>employees/{id:int}</c> matches
+    /// <c>/hr/employees/7</c>, and an empty route matches <c>/hr</c>. Route values are bound to the
+    /// function's parameters by name.
+    /// </param>
+    public FunctionBuilder Http(HttpVerb verb, string route) =>
+        With(Editor.AddHttp(verb, Editor.Route(route)));
 
     /// <summary>Allows other functions to call this function.</summary>
-    public FunctionBuilder Rpc()
-    {
-        _rpc = true;
-        return this;
-    }
+    public FunctionBuilder Rpc() => With(Manifest with { Rpc = true });
 
     /// <summary>
     /// Adds a trigger for messages sent to the function's address. The payload is the message.
     /// </summary>
-    public FunctionBuilder OnMessage()
-    {
-        _messages = true;
-        return this;
-    }
+    public FunctionBuilder OnMessage() => With(Manifest with { Messages = true });
 
     /// <summary>Adds a timer that starts the function repeatedly.</summary>
     /// <param name="schedule">
@@ -71,42 +90,11 @@ public sealed partial class FunctionBuilder
         string zone = CronSyntax.Utc,
         MisfirePolicy misfire = MisfirePolicy.Last,
         bool mayOverlap = false
-    )
-    {
-        ArgumentNullException.ThrowIfNull(schedule);
-        ArgumentNullException.ThrowIfNull(zone);
-        if (!CronSyntax.TryFindZone(zone, out _, out var reason))
-        {
-            throw Invalid(reason);
-        }
-
-        if (!Enum.IsDefined(misfire))
-        {
-            throw Invalid($"'{misfire}' is not a misfire policy; expected Last, Skip or All.");
-        }
-
-        var timer =
-            TimerSyntax.Parse(schedule, zone)
-            ?? throw Invalid(
-                TimerSyntax.FindCronError(schedule)
-                    ?? $"The timer '{schedule}' is not valid; expected {TimerSyntax.Expected}."
-            );
-        return Timer(timer with { Misfire = misfire, MayOverlap = mayOverlap });
-    }
+    ) => Timer(Editor.ParseTimer(schedule, zone, misfire) with { MayOverlap = mayOverlap });
 
     /// <summary>Adds a timer.</summary>
     /// <param name="timer">Timer that starts the function.</param>
-    public FunctionBuilder Timer(FunctionTimer timer)
-    {
-        ArgumentNullException.ThrowIfNull(timer);
-        if (_timer is not null)
-        {
-            throw Invalid("It has two timers; expected one.");
-        }
-
-        _timer = timer;
-        return this;
-    }
+    public FunctionBuilder Timer(FunctionTimer timer) => With(Editor.AddTimer(timer));
 
     /// <summary>
     /// Adds a trigger for every write to a key. The payload is the key. The value of a named
@@ -124,6 +112,19 @@ public sealed partial class FunctionBuilder
     /// <summary>Adds a trigger for the deletion of a key. The payload is the key.</summary>
     /// <param name="pattern">Pattern of the keys, for example <c>orders_{}</c>.</param>
     public FunctionBuilder OnDelete(string pattern) => On(KeyTriggerKind.Delete, pattern);
+
+    /// <summary>Triggers the function when an event of another function fails permanently.</summary>
+    /// <remarks>
+    /// The trigger message is enqueued in the same commit as the dead letter. Its JSON payload
+    /// describes the failure. Read the payload with
+    /// <see cref="FunctionContextFailureExtensions.GetFailedEvent"/>.
+    /// </remarks>
+    /// <param name="functions">
+    /// Functions whose failures trigger this function, as <c>app/function</c> or as the name of a function
+    /// in the same app. If empty, failures of all functions of the app trigger this function.
+    /// </param>
+    public FunctionBuilder OnDeadLetter(params string[] functions) =>
+        With(Editor.AddDeadLetters(functions));
 
     /// <summary>Allows the function to read and scan keys.</summary>
     /// <param name="pattern">
@@ -143,20 +144,22 @@ public sealed partial class FunctionBuilder
     /// </param>
     public FunctionBuilder Deletes(string pattern) => Grant(pattern, KeyOperations.Delete);
 
+    /// <summary>Allows the function to read and query entities.</summary>
+    /// <typeparam name="T">Type of the entities.</typeparam>
+    public FunctionBuilder Reads<T>()
+        where T : class, IEntity<T> => Grant<T>(KeyOperations.Get);
+
+    /// <summary>Allows the function to read, query, write and delete entities.</summary>
+    /// <typeparam name="T">Type of the entities.</typeparam>
+    public FunctionBuilder Writes<T>()
+        where T : class, IEntity<T> =>
+        Grant<T>(KeyOperations.Get | KeyOperations.Set | KeyOperations.Delete);
+
     /// <summary>Allows the function to send messages to another function.</summary>
     /// <param name="function">
     /// Address of the receiver, or just its name if it belongs to the same app.
     /// </param>
-    public FunctionBuilder Sends(string function)
-    {
-        var target = Resolve(function, "It sends to");
-        if (!_sends.Contains(target))
-        {
-            _sends.Add(target);
-        }
-
-        return this;
-    }
+    public FunctionBuilder Sends(string function) => With(Editor.AddReceiver(function));
 
     /// <summary>
     /// Declares a service that the function gets from its service provider. The node does not start
@@ -167,69 +170,34 @@ public sealed partial class FunctionBuilder
     /// Key of a keyed service. Default: null, for a service without a key.
     /// </param>
     public FunctionBuilder Needs<T>(object? key = null)
-        where T : notnull
-    {
-        _needs.Add(new NeededService(typeof(T), key));
-        return this;
-    }
+        where T : notnull =>
+        With(_declared with { Needs = _declared.Needs.Add(new(typeof(T), key)) });
 
     /// <summary>Sets the maximum duration of an invocation.</summary>
     /// <param name="timeout">Duration from 1 ms to 24 hours. Default: 30 seconds.</param>
-    public FunctionBuilder Timeout(TimeSpan timeout)
-    {
-        if (timeout < FunctionLimits.TimeoutMin || timeout > FunctionLimits.TimeoutMax)
-        {
-            throw Invalid($"The timeout {timeout} is out of range; expected 1 ms to 24 h.");
-        }
-
-        _limits = _limits with { Timeout = timeout };
-        return this;
-    }
+    public FunctionBuilder Timeout(TimeSpan timeout) => With(Editor.SetTimeout(timeout));
 
     /// <summary>Sets the maximum number of concurrent invocations.</summary>
     /// <param name="invocations">Number from 1 to 65,536. Default: 256.</param>
-    public FunctionBuilder Concurrency(int invocations)
-    {
-        CheckRange("concurrency", invocations, 1, FunctionLimits.ConcurrencyMax);
-        _limits = _limits with { Concurrency = invocations };
-        return this;
-    }
+    public FunctionBuilder Concurrency(int invocations) => With(Editor.SetConcurrency(invocations));
 
     /// <summary>Sets the maximum number of waiting invocations.</summary>
     /// <param name="invocations">
     /// Number from 0 to 1,048,576. Default: 1,024. 0 means that invocations above the concurrency
     /// limit are rejected.
     /// </param>
-    public FunctionBuilder Queue(int invocations)
-    {
-        CheckRange("queue", invocations, 0, FunctionLimits.QueueMax);
-        _limits = _limits with { Queue = invocations };
-        return this;
-    }
+    public FunctionBuilder Queue(int invocations) => With(Editor.SetQueue(invocations));
 
     /// <summary>Sets the maximum size of the payload.</summary>
     /// <param name="bytes">Number of bytes from 0 to 1 GiB. Default: 16 MiB.</param>
-    public FunctionBuilder Body(long bytes)
-    {
-        CheckRange("body", bytes, 0, FunctionLimits.BodyMax);
-        _limits = _limits with { Body = bytes };
-        return this;
-    }
+    public FunctionBuilder Body(long bytes) => With(Editor.SetBody(bytes));
 
     /// <summary>Sets the commit mode of the function.</summary>
     /// <param name="mode">
     /// Commit mode. Default: atomic, which commits all writes when the function returns.
     /// </param>
-    public FunctionBuilder Commit(CommitMode mode)
-    {
-        if (!Enum.IsDefined(mode))
-        {
-            throw Invalid($"'{mode}' is not a commit mode; expected Atomic or Immediate.");
-        }
-
-        _commit = mode;
-        return this;
-    }
+    public FunctionBuilder Commit(CommitMode mode) =>
+        With(Manifest with { Commit = Editor.Defined(mode) });
 
     /// <summary>
     /// Sets the isolation of the function's reads from concurrent writes of other functions.
@@ -239,16 +207,8 @@ public sealed partial class FunctionBuilder
     /// read was changed before the commit. With snapshot isolation, only the keys that the function
     /// writes are checked.
     /// </param>
-    public FunctionBuilder Isolation(IsolationMode mode)
-    {
-        if (!Enum.IsDefined(mode))
-        {
-            throw Invalid($"'{mode}' is not an isolation mode; expected Serializable or Snapshot.");
-        }
-
-        _isolation = mode;
-        return this;
-    }
+    public FunctionBuilder Isolation(IsolationMode mode) =>
+        With(Manifest with { Isolation = Editor.Defined(mode) });
 
     /// <summary>Sets the retry settings for failed events.</summary>
     /// <param name="attempts">
@@ -265,11 +225,7 @@ public sealed partial class FunctionBuilder
         TimeSpan? first = null,
         TimeSpan? longest = null,
         RetryJitter? jitter = null
-    )
-    {
-        _retry = _retry with { Always = Rule(attempts, first, longest, jitter) };
-        return this;
-    }
+    ) => With(Editor.SetRetry(null, attempts, first, longest, jitter));
 
     /// <summary>
     /// Sets the retry settings for one class of errors. Values that are not set are taken from the
@@ -286,32 +242,12 @@ public sealed partial class FunctionBuilder
         int? attempts = null,
         TimeSpan? first = null,
         TimeSpan? longest = null
-    )
-    {
-        if (error is < ErrorClass.Failed or > ErrorClass.BadPayload)
-        {
-            throw Invalid($"Errors of the class '{error}' cannot be retried.");
-        }
-
-        _retry = _retry with
-        {
-            On = _retry.On.SetItem(error, Rule(attempts, first, longest, null)),
-        };
-        return this;
-    }
+    ) => With(Editor.SetRetry(error, attempts, first, longest, null));
 
     /// <summary>Determines what happens to an event after its last failed attempt.</summary>
     /// <param name="policy">Policy. Default: the event becomes a dead letter.</param>
-    public FunctionBuilder OnPoison(PoisonPolicy policy)
-    {
-        if (!Enum.IsDefined(policy))
-        {
-            throw Invalid($"'{policy}' is not a valid policy; expected DeadLetter or Park.");
-        }
-
-        _onPoison = policy;
-        return this;
-    }
+    public FunctionBuilder OnPoison(PoisonPolicy policy) =>
+        With(Manifest with { OnPoison = Editor.Defined(policy) });
 
     /// <summary>
     /// Processes several events in one invocation. The invocation starts when the batch is full or
@@ -322,17 +258,8 @@ public sealed partial class FunctionBuilder
     /// <param name="within">
     /// Maximum time that the first event waits for more events, from 0 to 1 minute.
     /// </param>
-    public FunctionBuilder Batch(int events, TimeSpan within)
-    {
-        CheckRange("batch", events, 1, FunctionBatch.EventsMax);
-        if (within < TimeSpan.Zero || within > FunctionBatch.WithinMax)
-        {
-            throw Invalid($"The batch delay {within} is out of range; expected 0 s to 1 min.");
-        }
-
-        _batch = events > 1 ? new FunctionBatch(events, within) : null;
-        return this;
-    }
+    public FunctionBuilder Batch(int events, TimeSpan within) =>
+        With(Editor.SetBatch(events, within));
 
     /// <summary>
     /// Determines which details of the function's invocations are stored in the history.
@@ -340,16 +267,8 @@ public sealed partial class FunctionBuilder
     /// <param name="mode">
     /// History mode. Default: all details, up to the limits of the history.
     /// </param>
-    public FunctionBuilder History(HistoryMode mode)
-    {
-        if (!Enum.IsDefined(mode))
-        {
-            throw Invalid($"'{mode}' is not a history mode; expected Off, Metadata or Full.");
-        }
-
-        _history = mode;
-        return this;
-    }
+    public FunctionBuilder History(HistoryMode mode) =>
+        With(Manifest with { History = Editor.Defined(mode) });
 
     /// <summary>
     /// Declares fields whose values must not appear in the history, in log lines or in error
@@ -360,120 +279,188 @@ public sealed partial class FunctionBuilder
     /// Names of JSON properties, form fields or parameters of the query string. Case-insensitive.
     /// <c>$payload</c> stands for the whole payload, and <c>$response</c> for the whole response.
     /// </param>
-    public FunctionBuilder Sensitive(params string[] fields)
-    {
-        ArgumentNullException.ThrowIfNull(fields);
-        foreach (var field in fields)
-        {
-            if (string.IsNullOrWhiteSpace(field))
-            {
-                throw Invalid("The name of a sensitive field must not be empty.");
-            }
+    public FunctionBuilder Sensitive(params string[] fields) => With(Editor.AddSensitive(fields));
 
-            if (!_sensitive.Contains(field, StringComparer.Ordinal))
-            {
-                _sensitive.Add(field);
-            }
-        }
-
-        return this;
-    }
+    /// <summary>
+    /// Declares the members with <see cref="Waverless.Functions.SensitiveAttribute"/> in the function's
+    /// JSON types. Needed only for types that are not in the function's signature.
+    /// </summary>
+    /// <param name="input">JSON metadata of the payload. Null to declare none.</param>
+    /// <param name="output">JSON metadata of the response. Null to declare none.</param>
+    public FunctionBuilder SensitiveJson(JsonTypeInfo? input, JsonTypeInfo? output) =>
+        Sensitive([
+            .. input is null ? [] : SensitiveContract.Of(input).AsPayload,
+            .. output is null ? [] : SensitiveContract.Of(output).AsResponse,
+        ]);
 
     /// <summary>
     /// Includes the value of the key in key events, up to 16 KiB. Events for deleted keys contain
     /// the last value.
     /// </summary>
-    public FunctionBuilder ValueAtEvent()
+    public FunctionBuilder ValueAtEvent() => With(Manifest with { ValueAtEvent = true });
+
+    /// <summary>
+    /// Declares the former names of a renamed function. The function takes over the events, timers, dead
+    /// letters and jobs that were created under these names.
+    /// </summary>
+    /// <param name="names">Former names, without the app.</param>
+    public FunctionBuilder FormerNames(params string[] names) => With(Editor.AddFormerNames(names));
+
+    /// <summary>
+    /// Sets the media type of the text, bytes or JSON that the function returns. A response with a
+    /// media type of its own, such as an <c>IResult</c>, keeps that type.
+    /// </summary>
+    /// <param name="mediaType">Media type, such as <c>text/html; charset=utf-8</c>.</param>
+    public FunctionBuilder ContentType(string mediaType) => With(Editor.SetContentType(mediaType));
+
+    /// <summary>
+    /// Declares that the function reads parameters from the query string, even if the request has a
+    /// body. With this declaration, the query string is never used as the payload. Functions whose
+    /// parameters are bound by name declare this implicitly.
+    /// </summary>
+    public FunctionBuilder ReadsQuery() => With(_declared with { ReadsQuery = true });
+
+    /// <summary>
+    /// Declares that the function reads a header of HTTP requests through its context. Functions
+    /// with a parameter for the header declare this implicitly.
+    /// </summary>
+    /// <param name="name">Name of the header. Case-insensitive.</param>
+    public FunctionBuilder ReadsHeader(string name)
     {
-        _valueAtEvent = true;
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        return With(_declared with { Reads = _declared.Reads.With(new([name], false)) });
+    }
+
+    /// <summary>
+    /// Declares that the function reads <see cref="FunctionContext.User"/>. Functions with a
+    /// <c>ClaimsPrincipal</c> parameter declare this implicitly.
+    /// </summary>
+    public FunctionBuilder ReadsUser() =>
+        With(_declared with { Reads = _declared.Reads with { User = true } });
+
+    /// <summary>
+    /// Requires authorization for HTTP requests to the function, using the host's ASP.NET Core
+    /// authorization. Has no effect on messages, timers and calls by other functions.
+    /// </summary>
+    /// <param name="policy">Name of the policy. Null for the host's default policy.</param>
+    /// <param name="roles">Comma-separated roles. The user must have at least one of them.</param>
+    /// <param name="schemes">Authentication schemes, separated by commas.</param>
+    public FunctionBuilder RequireAuthorization(
+        string? policy = null,
+        string? roles = null,
+        string? schemes = null
+    ) => WithMetadata(new AccessRule(policy, roles, schemes));
+
+    /// <summary>
+    /// Allows HTTP requests without authorization, even if the host requires it for functions.
+    /// </summary>
+    public FunctionBuilder AllowAnonymous() => WithMetadata(new AnonymousAccess());
+
+    /// <summary>
+    /// Adds metadata to the function's ASP.NET Core endpoints, such as an
+    /// <c>EnableRateLimitingAttribute</c> or an <c>IEndpointFilter</c>. This metadata takes precedence
+    /// over the attributes of the method and its class.
+    /// </summary>
+    /// <param name="items">The metadata.</param>
+    public FunctionBuilder WithMetadata(params object[] items)
+    {
+        ArgumentNullException.ThrowIfNull(items);
+        return With(Endpoint with { Metadata = [.. Endpoint.Metadata, .. items] });
+    }
+
+    /// <summary>
+    /// Makes the function ignore the header <c>Prefer: respond-async</c>, so that callers cannot turn
+    /// a request into a job.
+    /// </summary>
+    public FunctionBuilder DisableRespondAsync() =>
+        With(_declared with { IgnoresRespondAsync = true });
+
+    /// <summary>
+    /// Sets the method whose attributes become metadata of the function's endpoints. For generated code.
+    /// </summary>
+    /// <param name="method">The method. Null if trimming has removed its metadata.</param>
+    /// <exception cref="ArgumentException"><paramref name="method"/> is null.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder DeclaredBy(MethodInfo? method) =>
+        method is null
+            ? throw Editor.Invalid("The attributes of its method cannot be read.")
+            : With(Endpoint with { Method = method, Class = method.DeclaringType });
+
+    /// <summary>Declares a parameter that receives a part of the request. For generated code.</summary>
+    /// <param name="part">Part that contains the value. Null for the whole body.</param>
+    /// <param name="name">Name of the value in the request.</param>
+    /// <param name="type">Type of the parameter.</param>
+    /// <param name="isOptional">Whether the value may be missing.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder Binds(RequestPart? part, string name, Type type, bool isOptional) =>
+        With(
+            Endpoint with
+            {
+                Parameters = [.. Endpoint.Parameters, new(part, name, type, isOptional)],
+            }
+        );
+
+    /// <summary>
+    /// Declares that the function does not read the body of HTTP requests. For generated code.
+    /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder IgnoresPayload() => With(_declared with { IgnoresPayload = true });
+
+    /// <summary>Declares the function's JSON context, for the test host. For generated code.</summary>
+    /// <param name="options">Returns the options of the context.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder UsesJson(Func<JsonSerializerOptions> options)
+    {
+        Json = options;
         return this;
     }
+
+    /// <summary>
+    /// Reads the entity whose key started the invocation before the function is called. Used by generated
+    /// code.
+    /// </summary>
+    /// <typeparam name="T">Type of the entity.</typeparam>
+    /// <param name="isOptional">Whether the function is also called if the entity does not exist.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public FunctionBuilder TakesEntity<T>(bool isOptional)
+        where T : class, IEntity<T> =>
+        _declared.TriggerEntity is null
+            ? With(_declared with { TriggerEntity = TriggerEntity.Of<T>(isOptional) })
+            : throw Editor.Invalid(TriggerEntity.Several);
+
+    internal FunctionBuilder Workflow() => With(Editor.SetWorkflow());
 
     internal FunctionManifest Build() => Declare().Manifest;
 
-    internal FunctionDeclaration Declare()
-    {
-        var isStarted =
-            _http.Count > 0
-            || _triggers.Count > 0
-            || _timer is not null
-            || _deadLettersOf is not null;
-        if (!isStarted && !_rpc && !_messages)
-        {
-            Get().Post().Rpc();
-        }
-
-        var manifest = new FunctionManifest
-        {
-            Name = _address.Function,
-            FormerNames = [.. _formerNames],
-            Http = [.. _http.Select(http => http with { IgnoresAsync = _ignoresRespondAsync })],
-            Rpc = _rpc,
-            ContentType = _contentType,
-            Messages = _messages,
-            IsWorkflow = _isWorkflow,
-            Timer = _timer,
-            DeadLettersOf = _deadLettersOf is null ? null : [.. _deadLettersOf],
-            Triggers = [.. _triggers],
-            Kvs = [.. _grants],
-            Sends = [.. _sends],
-            Limits = _limits,
-            Commit = _commit,
-            Isolation = _isolation,
-            Retry = _retry,
-            Batch = _batch,
-            OnPoison = _onPoison,
-            ValueAtEvent = _valueAtEvent,
-            History = _history,
-            Sensitive = [.. _sensitive],
-        };
-        var placeholders = new KeyPlaceholders([.. _templates]);
-        return new FunctionDeclaration(_address, manifest, placeholders, [.. _needs])
-        {
-            ReadsQuery = _readsQuery,
-            IgnoresPayload = _ignoresPayload,
-            Endpoint = DeclareEndpoint(),
-            Entities = [.. _entities],
-            TriggerEntity = DeclareTriggerEntity(manifest),
-            Reads = new RequestNeeds([.. _headers], _readsUser),
-        };
-    }
+    internal FunctionDeclaration Declare() => _declared.Complete(Code);
 
     private FunctionBuilder On(KeyTriggerKind kind, string pattern)
     {
-        var template = Parse(pattern);
-        var trigger = new KeyTrigger(kind, template.Pattern);
-        if (!_triggers.Contains(trigger))
-        {
-            _triggers.Add(trigger);
-        }
-
-        _templates.Add((kind, template));
-
-        return this;
+        var template = Editor.Parse(pattern);
+        With(Editor.AddTrigger(new(kind, template.Pattern)));
+        return With(_declared with { Placeholders = _declared.Placeholders.Add(kind, template) });
     }
 
     private FunctionBuilder Grant(string pattern, KeyOperations operation) =>
-        Grant(Parse(pattern).Pattern, operation);
+        With(Editor.Grant(Editor.Parse(pattern).Pattern, operation));
 
-    private FunctionBuilder Grant(KeyPattern parsed, KeyOperations operation)
+    private FunctionBuilder Grant<T>(KeyOperations operations)
+        where T : class, IEntity<T>
     {
-        var known = _grants.FindIndex(grant => grant.Pattern.Equals(parsed));
-        if (known < 0)
-        {
-            _grants.Add(new KeyPatternGrant(parsed, operation));
-        }
-        else
-        {
-            _grants[known] = _grants[known] with
-            {
-                Operations = _grants[known].Operations | operation,
-            };
-        }
-
-        return this;
+        With(Editor.Grant(T.Entity.Pattern, operations));
+        With(Editor.Grant(T.Entity.IndexPattern, operations));
+        return With(_declared with { Entities = _declared.Entities.Add(EntityKind<T>.Instance) });
     }
 
-    private ArgumentException Invalid(string reason) =>
-        new($"The function '{_address}' cannot be added. {reason}");
+    private FunctionBuilder With(FunctionManifest value) =>
+        With(_declared with { Manifest = value });
+
+    private FunctionBuilder With(EndpointDeclaration value) =>
+        With(_declared with { Endpoint = value });
+
+    private FunctionBuilder With(FunctionDeclaration value)
+    {
+        _declared = value;
+        return this;
+    }
 }

@@ -40,6 +40,39 @@ internal sealed record FunctionDeclaration(
     /// <summary>Returns the options of the function's JSON context. Null if it has none.</summary>
     public Func<JsonSerializerOptions>? Json { get; init; }
 
+    /// <summary>Whether all HTTP triggers ignore <c>Prefer: respond-async</c>.</summary>
+    public bool IgnoresRespondAsync { get; init; }
+
+    /// <summary>Adds the default triggers, and the values that depend on several settings.</summary>
+    /// <param name="code">The user's delegate, whose attributes apply to HTTP requests.</param>
+    public FunctionDeclaration Complete(Delegate? code)
+    {
+        var hasNoTrigger =
+            Manifest
+            is { Http: [], Triggers: [], Timer: null, DeadLettersOf: null }
+                and { Rpc: false, Messages: false };
+        var http = hasNoTrigger
+            ? [new(HttpVerb.Get, CallKind.Indirect), new(HttpVerb.Post, CallKind.Indirect)]
+            : Manifest.Http;
+        var manifest = Manifest with
+        {
+            Http = [.. http.Select(one => one with { IgnoresAsync = IgnoresRespondAsync })],
+            Rpc = Manifest.Rpc || hasNoTrigger,
+        };
+        var endpoint = (code is null || http.IsEmpty ? Endpoint : Endpoint.For(code)) with
+        {
+            IsWorkflow = manifest.IsWorkflow,
+            HasOnlyGet = http.All(one => one.Verb == HttpVerb.Get),
+        };
+        return TriggerEntity?.Validate(manifest) is { } reason
+            ? throw new ManifestEditor(Address, manifest).Invalid(reason)
+            : this with
+            {
+                Manifest = manifest,
+                Endpoint = endpoint,
+            };
+    }
+
     /// <summary>Combines the configuration with the handler that calls the function.</summary>
     /// <param name="handler">Handler that calls the function.</param>
     /// <param name="readsQuery">

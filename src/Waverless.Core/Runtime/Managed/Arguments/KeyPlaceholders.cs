@@ -14,6 +14,9 @@ internal sealed class KeyPlaceholders(
 {
     public static KeyPlaceholders None { get; } = new([]);
 
+    public KeyPlaceholders Add(KeyTriggerKind kind, KeyTemplate template) =>
+        new(triggers.Add((kind, template)));
+
     /// <summary>Returns whether at least one trigger has a placeholder with this name.</summary>
     public bool Contains(string name) => triggers.Any(trigger => Has(trigger.Template, name));
 
