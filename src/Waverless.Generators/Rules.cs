@@ -57,7 +57,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor BadPart = Error(
         "WVL009",
         "The parameter cannot be a part of the key",
-        "The parameter '{0}' has the name of a placeholder, but {1}"
+        "The parameter '{0}' {1}"
     );
 
     public static readonly DiagnosticDescriptor BadParameter = Error(

@@ -38,50 +38,45 @@ internal sealed class Parameter
     /// The constructor parameters or the properties that are bound in place of a group. Empty if the
     /// group's type cannot be created.
     /// </summary>
-    public IReadOnlyList<Parameter> Members
+    public IReadOnlyList<Parameter> Members => field ??= FindMembers();
+
+    private List<Parameter> FindMembers()
     {
-        get
+        if (Type is not INamedTypeSymbol { IsAbstract: false } type)
         {
-            if (Type is not INamedTypeSymbol { IsAbstract: false } type)
-            {
-                return [];
-            }
-
-            var constructors = type
-                .InstanceConstructors.Where(one =>
-                    one.DeclaredAccessibility == Accessibility.Public
-                )
-                .Where(one => !(type.IsValueType && one.IsImplicitlyDeclared))
-                .ToList();
-            var properties = PropertiesOf(type)
-                .GroupBy(one => one.Name)
-                .Select(same => same.First());
-            if (
-                constructors.Exists(one => one.Parameters.IsEmpty)
-                || (constructors.Count == 0 && type.IsValueType)
-            )
-            {
-                return
-                [
-                    .. properties
-                        .Where(one => one.SetMethod?.DeclaredAccessibility == Accessibility.Public)
-                        .Select(one => new Parameter(one, one.Type)),
-                ];
-            }
-
-            // The attributes of a record's parameter can have the target 'property'.
-            return constructors.Count == 1
-                ?
-                [
-                    .. constructors[0]
-                        .Parameters.Select(one => new Parameter(
-                            one,
-                            one.Type,
-                            properties.FirstOrDefault(property => property.Name == one.Name)
-                        )),
-                ]
-                : [];
+            return [];
         }
+
+        var constructors = type
+            .InstanceConstructors.Where(one => one.DeclaredAccessibility == Accessibility.Public)
+            .Where(one => !(type.IsValueType && one.IsImplicitlyDeclared))
+            .ToList();
+        var properties = PropertiesOf(type).GroupBy(one => one.Name).Select(same => same.First());
+        if (
+            constructors.Exists(one => one.Parameters.IsEmpty)
+            || (constructors.Count == 0 && type.IsValueType)
+        )
+        {
+            return
+            [
+                .. properties
+                    .Where(one => one.SetMethod?.DeclaredAccessibility == Accessibility.Public)
+                    .Select(one => new Parameter(one, one.Type)),
+            ];
+        }
+
+        // The attributes of a record's parameter can have the target 'property'.
+        return constructors.Count == 1
+            ?
+            [
+                .. constructors[0]
+                    .Parameters.Select(one => new Parameter(
+                        one,
+                        one.Type,
+                        properties.FirstOrDefault(property => property.Name == one.Name)
+                    )),
+            ]
+            : [];
     }
 
     public static Parameter Of(IParameterSymbol symbol) => new(symbol, symbol.Type);

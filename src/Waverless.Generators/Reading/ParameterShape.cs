@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Generators.Reading;
 
@@ -11,12 +12,12 @@ internal static class ParameterShape
     /// parameter ...". Null if the parameter is valid.
     /// </summary>
     public static string? Validate(Parameter parameter) =>
-        parameter.RefKind != RefKind.None ? "is ref, out or in; expected a value"
-        : parameter.Type.IsRefLikeType
-        || parameter.Type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer
-            ? "cannot be used in asynchronous code; for bytes, use byte[], "
-                + "ReadOnlyMemory<byte> or ReadOnlySequence<byte>"
-        : null;
+        BindingRules.RefuseType(
+            parameter.RefKind != RefKind.None,
+            parameter.Type
+                is { IsRefLikeType: true }
+                    or { TypeKind: TypeKind.Pointer or TypeKind.FunctionPointer }
+        );
 
     /// <summary>Returns whether the argument can be omitted.</summary>
     public static bool IsOptional(Parameter parameter) =>

@@ -1,97 +1,126 @@
 using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Generators.Reading;
 
-/// <summary>Determines the value that each parameter of a method receives.</summary>
-internal sealed class ParametersReader(
-    IMethodSymbol method,
-    JsonTypes json,
-    PlaceholderNames placeholders,
-    List<Finding> findings
-)
+/// <summary>Creates the argument for each parameter, as <see cref="BindingRules"/> decides.</summary>
+internal sealed class ParametersReader
 {
-    private readonly RequestArgument _request = RequestArgument.Of(method, findings);
-    private readonly List<Parameter> _declared = [.. method.Parameters.Select(Parameter.Of)];
-    private readonly List<Argument> _arguments = [];
+    private readonly IMethodSymbol _method;
+    private readonly JsonTypes _json;
+    private readonly List<Finding> _findings;
+    private readonly List<Parameter> _declared;
+    private readonly BindingRules _rules;
     private readonly List<string> _requiredServices = [];
-    private readonly List<string> _payloads = [];
 
     /// <summary>The parameters, with the members of each group in place of the group.</summary>
-    private IEnumerable<Parameter> All =>
-        _declared.SelectMany(one => one.IsGroup ? one.Members : [one]);
+    private readonly List<Parameter> _all;
+    private readonly BoundParameter[] _bound;
 
-    private bool HasForm => All.Any(RequestArgument.IsForm);
-
-    /// <summary>Whether simple parameters are always read from the query string.</summary>
-    private bool HasOnlyNamedValues =>
-        All.Count(IsInput) > 1
-        || _request.HasRoute
-        || HasForm
-        || _declared.Exists(one => one.IsGroup);
+    public ParametersReader(
+        IMethodSymbol method,
+        JsonTypes json,
+        PlaceholderNames placeholders,
+        List<Finding> findings
+    )
+    {
+        (_method, _json, _findings) = (method, json, findings);
+        _declared = [.. method.Parameters.Select(Parameter.Of)];
+        _all = [.. _declared.SelectMany(one => one.IsGroup ? one.Members : [one])];
+        _rules = new()
+        {
+            IsHttp =
+                method.Find(Names.Http) is not null
+                || Names.TriggerAttributes.All(name =>
+                    name == Names.Function || method.Find(name) is null
+                ),
+            RouteNames = RequestArgument.Of(method, findings).RouteNames,
+            HasKeyTriggers = placeholders.HasTriggers,
+            IsStartedByKeysOnly =
+                placeholders.HasTriggers
+                && method.Find(Names.Http) is null
+                && method.Find(Names.Rpc) is null
+                && method.Find(Names.Queue) is null
+                && method.Find(Names.OnDeadLetter) is null,
+            HasGroup = _declared.Exists(one => one.IsGroup),
+        };
+        _bound = _rules.Bind(_all.ConvertAll(one => FactsOf(one, placeholders)));
+    }
 
     /// <summary>Whether HTTP requests start the function, explicitly or by default.</summary>
-    public bool IsHttp =>
-        method.Find(Names.Http) is not null
-        || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
-
-    private bool IsStartedByKeysOnly =>
-        placeholders.HasTriggers
-        && method.Find(Names.Http) is null
-        && method.Find(Names.Rpc) is null
-        && method.Find(Names.Queue) is null
-        && method.Find(Names.OnDeadLetter) is null;
+    public bool IsHttp => _rules.IsHttp;
 
     public ParametersReadResult Read()
     {
-        _arguments.AddRange(
-            _declared.Select(one => one.IsGroup ? ReadGroup(one) : ReadOne(one)).OfType<Argument>()
-        );
-        if (HasForm && _payloads.Count > 0)
+        var arguments = _declared
+            .Select(one => one.IsGroup ? ReadGroup(one) : ReadOne(one))
+            .OfType<Argument>()
+            .ToList();
+        var payloads = _all.Where((_, index) => _bound[index].IsPayload).ToList();
+        if (payloads.Count > 1)
         {
-            const string Why =
-                "would receive the body, but another parameter reads a form; expected [FromForm]";
-            Report(Rules.BadParameter, method, _payloads[0], Why);
+            var names = string.Join(" and ", payloads.Select(one => $"'{one.Name}'"));
+            Report(Rules.SeveralPayloads, _method, names, _method.Name);
         }
 
-        if (_payloads.Count > 1)
-        {
-            var names = string.Join(" and ", _payloads.Select(name => $"'{name}'"));
-            Report(Rules.SeveralPayloads, method, names, method.Name);
-        }
-
-        if (IsHttp && _payloads.Count == 0 && !HasForm && !All.Any(ContextArgument.ReachesPayload))
+        var readsBody = payloads.Count > 0 || _bound.Any(one => _rules.IsForm(one.Facts));
+        if (IsHttp && !readsBody && !_all.Any(ContextArgument.ReachesPayload))
         {
             _requiredServices.Add(".IgnoresPayload()");
         }
 
-        return new ParametersReadResult(_arguments, _requiredServices);
+        return new ParametersReadResult(arguments, _requiredServices);
+    }
+
+    private ParameterFacts FactsOf(Parameter parameter, PlaceholderNames placeholders)
+    {
+        var type = parameter.Type;
+        var value = ParameterShape.Underlying(type) ?? type;
+        return RequestArgument.FactsOf(parameter) with
+        {
+            IsOptional = ParameterShape.IsOptional(parameter),
+            IsContext = ContextArgument.Read(parameter) is not null,
+            IsInjected = (parameter.Find(Names.Inject) ?? parameter.Find(Names.Keyed)) is not null,
+            IsService = ServiceArgument.IsTransaction(type) || type.Find(Names.Client) is not null,
+            IsAbstract = type.IsAbstract,
+            IsEntity = type.Find(Names.Entity) is not null,
+            IsInSomeKeys = placeholders.Contains(parameter.Name),
+            IsInAllKeys = placeholders.AllContain(parameter.Name),
+            IsSpanParsable = QueryParsers.Implements(value, "ISpanParsable"),
+            Text = QueryArgument.FormOf(parameter),
+            Payload =
+                PlainPayload.Read(parameter) is not null ? PayloadForm.Plain
+                : _json.Contains(type) || _json.Contains(value) ? PayloadForm.Json
+                : PayloadForm.None,
+        };
     }
 
     private Argument? ReadOne(Parameter parameter)
     {
-        if (ParameterShape.Validate(parameter) is { } why)
-        {
-            Report(Rules.BadParameter, parameter, parameter.Name, why);
-            return null;
-        }
-
-        return Read(parameter) is { } argument ? ParameterRules.Apply(parameter, argument) : null;
+        var bound = _bound[_all.IndexOf(parameter)];
+        var isRefused =
+            Refuse(Rules.BadParameter, parameter, ParameterShape.Validate(parameter))
+            || Refuse(Rules.KeyWithoutTrigger, parameter, _rules.RefuseKey(bound.Facts.TypeName))
+            || Refuse(Rules.BadParameter, parameter, _rules.RefuseRequest(bound))
+            || Refuse(Rules.BadPart, parameter, BindingRules.RefuseKeyPart(bound))
+            || Refuse(Rules.BadParameter, parameter, _rules.RefuseBody(bound, _bound))
+            || Refuse(Rules.KeyWithoutTrigger, parameter, _rules.RefuseJson(bound));
+        return !isRefused && Read(parameter, bound) is { } argument
+            ? ParameterRules.Apply(parameter, argument)
+            : null;
     }
 
     private Argument? ReadGroup(Parameter group)
     {
         var members = group.Members;
-        if (
-            members.Count == 0
-            || ParameterShape.IsOptional(group)
-            || members.Any(one => one.IsGroup)
-        )
+        var reason = BindingRules.RefuseGroup(
+            canBeCreated: members.Count > 0,
+            ParameterShape.IsOptional(group),
+            members.Any(one => one.IsGroup)
+        );
+        if (Refuse(Rules.BadParameter, group, reason))
         {
-            const string Why =
-                "is marked [AsParameters]; expected a type that is neither nullable nor abstract, with "
-                + "settable properties or one public constructor, and without another [AsParameters]";
-            Report(Rules.BadParameter, group, group.Name, Why);
             return null;
         }
 
@@ -117,144 +146,58 @@ internal sealed class ParametersReader(
         };
     }
 
-    private Argument? Read(Parameter parameter)
+    private Argument? Read(Parameter parameter, BoundParameter bound)
     {
-        if (ContextArgument.Read(parameter) is { } ofContext)
+        switch (bound.Source)
         {
-            if (Names.Of(parameter.Type) == Names.Key && !placeholders.HasTriggers)
-            {
+            case ArgumentSource.Context:
+                if (Names.Of(parameter.Type) == Names.User)
+                {
+                    _requiredServices.Add(".ReadsUser()");
+                }
+
+                return ContextArgument.Read(parameter);
+            case ArgumentSource.Service:
+                return Service(parameter);
+            case ArgumentSource.Request:
+                return OfRequest(parameter, bound.Facts);
+            case ArgumentSource.Entity:
+                return Entity(parameter);
+            case ArgumentSource.KeyPart:
+                return PartArgument.Read(parameter);
+            case ArgumentSource.Query:
+                _requiredServices.Add(RequestArgument.Describe(parameter, "Query"));
+                _requiredServices.Add(".ReadsQuery()");
+                var value = QueryArgument.Read(parameter, "Query", parameter.Name);
+                return value with { Source = $"Query({Names.Literal(parameter.Name)}" };
+            case ArgumentSource.QueryOrPayload:
+                _requiredServices.Add(RequestArgument.Describe(parameter, "Query"));
+                return QueryArgument.OrPayload(parameter, Payload(parameter, bound.Facts.IsList));
+            case ArgumentSource.Payload:
+                return Payload(parameter, isDescribed: true);
+            default:
+                var type = ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
                 Report(
-                    Rules.KeyWithoutTrigger,
+                    Rules.AmbiguousParameter,
                     parameter,
                     parameter.Name,
-                    "is the key of a key event, but the function has no key trigger; expected "
-                        + "[KvTrigger]"
+                    Names.Short(type),
+                    _json.Name
                 );
-            }
-
-            if (Names.Of(parameter.Type) == Names.User)
-            {
-                _requiredServices.Add(".ReadsUser()");
-            }
-
-            return ofContext;
+                return null;
         }
-
-        if (
-            ServiceArgument.IsMarked(parameter)
-            || ServiceArgument.IsTransaction(parameter.Type)
-            || parameter.Type.Find(Names.Client) is not null
-        )
-        {
-            return Service(parameter);
-        }
-
-        if (_request.Contains(parameter))
-        {
-            return OfRequest(parameter) is { } value
-                ? value with
-                {
-                    Source = RequestArgument.IsForm(parameter)
-                        ? Argument.Form
-                        : RequestArgument.InputOf(parameter),
-                }
-                : null;
-        }
-
-        if (IsStartedByKeysOnly && parameter.Type.Find(Names.Entity) is not null)
-        {
-            return Entity(parameter);
-        }
-
-        if (placeholders.Contains(parameter.Name))
-        {
-            return Part(parameter);
-        }
-
-        var isArray = QueryArgument.IsArray(parameter);
-        var isQueried =
-            IsHttp
-            && (isArray || QueryArgument.CanRead(parameter))
-            && !RequestArgument.IsBody(parameter);
-        var isOnlyQueried = isQueried && !MayBePayload(parameter);
-        if (isQueried)
-        {
-            _requiredServices.Add(RequestArgument.Describe(parameter, "Query"));
-        }
-
-        if (isOnlyQueried)
-        {
-            _requiredServices.Add(".ReadsQuery()");
-            var value = QueryArgument.Read(parameter, "Query", parameter.Name);
-            return value with { Source = $"Query({Names.Literal(parameter.Name)}" };
-        }
-
-        if (IsPayload(parameter))
-        {
-            _payloads.Add(parameter.Name);
-            var payload = (PlainPayload.Read(parameter) ?? Json(parameter)) with
-            {
-                Source = Argument.Payload,
-            };
-            if (!isQueried || isArray)
-            {
-                _requiredServices.Add(RequestArgument.Describe(parameter, null));
-            }
-
-            return isQueried ? QueryArgument.OrPayload(parameter, payload) : payload;
-        }
-
-        if (parameter.Type.IsAbstract)
-        {
-            return Service(parameter);
-        }
-
-        var type = ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
-        Report(Rules.AmbiguousParameter, parameter, parameter.Name, Names.Short(type), json.Name);
-        return null;
     }
 
-    private bool IsInput(Parameter parameter) =>
-        ContextArgument.Read(parameter) is null
-        && !ServiceArgument.IsMarked(parameter)
-        && !placeholders.Contains(parameter.Name)
-        && !_request.Contains(parameter)
-        && (
-            IsPayload(parameter)
-            || QueryArgument.CanRead(parameter)
-            || QueryArgument.IsArray(parameter)
-        );
-
-    /// <summary>
-    /// Returns whether a parameter that can be read from the query string also accepts the payload. Of
-    /// several such parameters, an array comes first, and then a type with only a <c>TryParse</c> method.
-    /// </summary>
-    private bool MayBePayload(Parameter parameter)
+    private Argument Payload(Parameter parameter, bool isDescribed)
     {
-        var isSimple = QueryArgument.IsSimple(parameter);
-        var isArray = QueryArgument.IsArray(parameter);
-        return IsPayload(parameter)
-            && !QueryArgument.IsStrings(parameter)
-            && (
-                isSimple
-                    ? !HasOnlyNamedValues
-                    : !HasForm && All.Count(one => IsBodyInput(one, withParsed: !isArray)) <= 1
-            );
+        if (isDescribed)
+        {
+            _requiredServices.Add(RequestArgument.Describe(parameter, null));
+        }
+
+        var payload = PlainPayload.Read(parameter) ?? JsonPayload.Read(parameter, _json);
+        return payload with { Source = Argument.Payload };
     }
-
-    private bool IsBodyInput(Parameter parameter, bool withParsed) =>
-        IsInput(parameter)
-        && IsPayload(parameter)
-        && (
-            RequestArgument.IsBody(parameter)
-            || !(withParsed ? QueryArgument.IsSimple(parameter) : QueryArgument.CanRead(parameter))
-        );
-
-    /// <summary>Returns whether the payload can be read as the type of a parameter.</summary>
-    private bool IsPayload(Parameter parameter) =>
-        PlainPayload.Read(parameter) is not null
-        || json.Contains(parameter.Type)
-        || json.Contains(ParameterShape.Underlying(parameter.Type) ?? parameter.Type);
 
     private Argument Service(Parameter parameter)
     {
@@ -276,17 +219,11 @@ internal sealed class ParametersReader(
         return new Argument(type, $"{Entities}.GetTriggerEntity<{type}>(context)!");
     }
 
-    private Argument? OfRequest(Parameter parameter)
+    private Argument OfRequest(Parameter parameter, ParameterFacts facts)
     {
-        var value = _request.Read(parameter, IsHttp, out var need, out var why);
-        if (value is null)
-        {
-            Report(Rules.BadParameter, parameter, parameter.Name, why!);
-            return null;
-        }
-
+        var value = RequestArgument.Read(parameter, _rules.PartOf(facts)!, IsHttp, out var need);
         _requiredServices.Add(need);
-        return placeholders.Contains(parameter.Name) && Part(parameter) is { } part
+        return BindingRules.IsKeyPart(facts) && PartArgument.Read(parameter) is var part
             ? value with
             {
                 Value = $"context.Key is not null ? ({part.Value}) : ({value.Value})",
@@ -294,46 +231,26 @@ internal sealed class ParametersReader(
             : value;
     }
 
-    private Argument? Part(Parameter parameter)
+    /// <summary>Reports the reason why a parameter is invalid. Returns false if there is none.</summary>
+    private bool Refuse(DiagnosticDescriptor rule, Parameter parameter, string? reason)
     {
-        var part = PartArgument.Read(
-            parameter,
-            isAlwaysThere: placeholders.AllContain(parameter.Name),
-            out var why
-        );
-        if (part is null)
+        if (reason is not null)
         {
-            Report(Rules.BadPart, parameter, parameter.Name, why!);
+            Report(rule, parameter, parameter.Name, reason);
         }
 
-        return part;
-    }
-
-    private Argument Json(Parameter parameter)
-    {
-        if (IsStartedByKeysOnly)
-        {
-            Report(
-                Rules.KeyWithoutTrigger,
-                parameter,
-                parameter.Name,
-                "is JSON, but only key events start the function, and their payload is the key; "
-                    + "use FunctionContext.GetJsonAsync to read the value"
-            );
-        }
-
-        return JsonPayload.Read(parameter, json);
+        return reason is not null;
     }
 
     private void Report(DiagnosticDescriptor rule, Parameter at, params string[] arguments) =>
         Report(
             rule,
-            at.Symbol.Locations.Any(place => place.IsInSource) ? at.Symbol : method,
+            at.Symbol.Locations.Any(place => place.IsInSource) ? at.Symbol : _method,
             arguments
         );
 
     private void Report(DiagnosticDescriptor rule, ISymbol at, params string[] arguments) =>
-        findings.Add(Finding.At(rule, at.Locations.FirstOrDefault(), arguments));
+        _findings.Add(Finding.At(rule, at.Locations.FirstOrDefault(), arguments));
 }
 
 /// <summary>The result of reading the parameters of a method.</summary>

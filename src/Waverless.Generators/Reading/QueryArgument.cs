@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Generators.Reading;
 
@@ -9,18 +10,15 @@ internal static class QueryArgument
     private const string Part = "global::Waverless.Runtime.RequestPart";
     private const string Strings = "global::Microsoft.Extensions.Primitives.StringValues";
 
-    /// <summary>Returns whether a parameter can be read from a query string.</summary>
-    public static bool CanRead(Parameter parameter) =>
-        QueryParsers.Of(TypeOf(parameter)) is not null;
-
-    /// <summary>
-    /// Returns whether a parameter has an enum or <c>IParsable</c> type. Other types that can be parsed
-    /// remain the payload if no other parameter receives it.
-    /// </summary>
-    public static bool IsSimple(Parameter parameter) => QueryParsers.IsSimple(TypeOf(parameter));
+    public static TextForm FormOf(Parameter parameter) =>
+        IsStrings(parameter) ? TextForm.StringValues
+        : IsArray(parameter) ? TextForm.Array
+        : QueryParsers.IsSimple(TypeOf(parameter)) ? TextForm.Simple
+        : QueryParsers.Of(TypeOf(parameter)) is null ? TextForm.None
+        : TextForm.TryParse;
 
     /// <summary>Returns whether a parameter receives several parsed values.</summary>
-    public static bool IsArray(Parameter parameter) =>
+    private static bool IsArray(Parameter parameter) =>
         IsStrings(parameter)
         || (
             parameter.Type is IArrayTypeSymbol { IsSZArray: true, ElementType: var element }
@@ -29,7 +27,7 @@ internal static class QueryArgument
         );
 
     /// <summary>Returns whether a parameter has the type <c>StringValues</c>.</summary>
-    public static bool IsStrings(Parameter parameter) => Names.Of(TypeOf(parameter)) == Strings;
+    private static bool IsStrings(Parameter parameter) => Names.Of(TypeOf(parameter)) == Strings;
 
     /// <summary>Reads the argument from a part of the request.</summary>
     public static Argument Read(Parameter parameter, string part, string name)

@@ -36,9 +36,13 @@ internal static class QueryParsers
 
     /// <summary>Returns whether a type is an enum or implements <c>IParsable</c>.</summary>
     public static bool IsSimple(ITypeSymbol type) =>
-        type.TypeKind == TypeKind.Enum
-        || type.AllInterfaces.Any(one =>
-            one is { Name: "IParsable", TypeArguments: [var self] }
+        type.TypeKind == TypeKind.Enum || Implements(type, "IParsable");
+
+    /// <summary>Returns whether a type implements an interface of <c>System</c> for itself.</summary>
+    public static bool Implements(ITypeSymbol type, string name) =>
+        type.AllInterfaces.Any(one =>
+            one.Name == name
+            && one.TypeArguments is [var self]
             && one.ContainingNamespace.ToDisplayString() == "System"
             && SymbolEqualityComparer.Default.Equals(self, type)
         );

@@ -209,14 +209,7 @@ internal sealed class WorkflowCode
                         or IArrayCreationOperation { IsImplicit: true }
                     )
             );
-        if (
-            use
-                is IArgumentOperation
-                {
-                    Parent: IInvocationOperation { TargetMethod.Name: "Step" } step
-                }
-            && step.TargetMethod.ContainingType.IsContext()
-        )
+        if (use is IArgumentOperation && use.Parent.CallsContext("Step"))
         {
             _steps.Add(target);
         }

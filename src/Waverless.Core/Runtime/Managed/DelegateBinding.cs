@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Entities;
+using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
 
@@ -24,6 +26,7 @@ internal sealed class DelegateBinding
     /// <summary>The parameters, with the members of each group in place of the group.</summary>
     private readonly FunctionParameter[] _parameters;
     private readonly ResponseBinder _response;
+    private readonly BindingRules _rules;
 
     /// <summary>Checks the signature of a delegate.</summary>
     /// <exception cref="SignatureException">The signature is not supported.</exception>
@@ -46,9 +49,24 @@ internal sealed class DelegateBinding
             .. FunctionParameter.Of(function).Select(one => (one, ParameterGroup.Find(one))),
         ];
         _parameters = [.. _declared.SelectMany(one => one.Group?.Members ?? [one.Parameter])];
+        var manifest = declaration.Manifest;
+        var routes = manifest.Http.Select(http => http.Route).OfType<string>().ToList();
+        _rules = new()
+        {
+            IsDelegate = true,
+            IsHttp = !manifest.Http.IsEmpty,
+            RouteNames = routes is [] ? null : [.. routes.SelectMany(NamesOf)],
+            HasKeyTriggers = !manifest.Triggers.IsEmpty,
+            IsStartedByKeysOnly = manifest.IsStartedByKeysOnly,
+            HasGroup = Array.Exists(_declared, one => one.Group is not null),
+        };
         foreach (var parameter in _parameters)
         {
-            Check(parameter);
+            var type = parameter.Type;
+            parameter.Refuse(
+                BindingRules.RefuseType(type.IsByRef, type.IsByRefLike || type.IsPointer)
+                    ?? _rules.RefuseKey(type.FullName)
+            );
         }
 
         _response = ResponseBinding.For(function.Method.ReturnType);
@@ -63,25 +81,34 @@ internal sealed class DelegateBinding
     /// </exception>
     public ManagedFunction Bind(IServiceProviderIsService? known)
     {
-        var request = new RequestArguments(_declaration);
-        var binders = _parameters.ToDictionary(
-            parameter => parameter,
-            parameter =>
-                request.TryBind(parameter)
-                ?? ContextArgument.TryBind(parameter)
-                ?? KeyPartArgument.TryBind(parameter, _declaration.Placeholders)
-                ?? InjectedArgument.TryBind(parameter, known)
-        );
-        var entity = BindEntity(binders);
-        var inputs = _parameters.Where(parameter => binders[parameter] is null).ToList();
-        var payloads = FindPayloads(inputs, request);
-        foreach (var input in inputs)
+        var all = _rules.Bind(Array.ConvertAll(_parameters, one => FactsOf(one, known)));
+        BoundParameter Bound(FunctionParameter one) => all[Array.IndexOf(_parameters, one)];
+        foreach (var parameter in _parameters)
         {
-            binders[input] = BindInput(input, payloads.Contains(input), request.Bound);
+            var bound = Bound(parameter);
+            parameter.Refuse(
+                _rules.RefuseRequest(bound)
+                    ?? BindingRules.RefuseKeyPart(bound)
+                    ?? _rules.RefuseBody(bound, all)
+                    ?? _rules.RefuseJson(bound)
+            );
+        }
+
+        var entity = EntityOf(
+            Array.FindAll(_parameters, one => Bound(one).Source == ArgumentSource.Entity)
+        );
+        var payloads = _parameters.Where(one => Bound(one).IsPayload).ToList();
+        if (payloads.Count > 1)
+        {
+            throw new SignatureException(
+                $"The parameters {string.Join(" and ", payloads)} could each be the payload; "
+                    + "expected at most one. If the others are services, register their types, "
+                    + "or mark the parameters [Inject] or [FromKeyedServices]."
+            );
         }
 
         ParameterBinder Validated(FunctionParameter one) =>
-            ParameterRules.Apply(one, binders[one]!);
+            ParameterRules.Apply(one, BinderOf(one, Bound(one), known));
         var handler = new DelegateHandler(
             _function,
             [
@@ -94,162 +121,140 @@ internal sealed class DelegateBinding
             payloads,
             _response
         );
-        var endpoint = _declaration.Endpoint with { Parameters = [.. request.Bound] };
+        var described = _parameters
+            .OrderBy(one => Bound(one).Source == ArgumentSource.Request ? 0 : 1)
+            .SelectMany(one => Describe(one, Bound(one)));
+        var endpoint = _declaration.Endpoint with { Parameters = [.. described] };
+        var headers = endpoint.Parameters.Where(one => one.Part == RequestPart.Header);
+        var readsUser = Array.Exists(_parameters, one => one.Type == typeof(ClaimsPrincipal));
         return (_declaration with { Endpoint = endpoint, TriggerEntity = entity }).Bind(
             handler.InvokeAsync,
-            payloads.Count < inputs.Count || request.ReadsQuery,
-            request.Needs
+            Array.Exists(all, ReadsQuery),
+            new RequestNeeds([.. headers.Select(header => header.Name)], readsUser)
         ) with
         {
-            IgnoresPayload =
-                payloads.Count == 0
-                && Array.TrueForAll(_parameters, parameter => IsOutsideBody(parameter, known)),
+            IgnoresPayload = Array.TrueForAll(_parameters, one => IsOutsideBody(one, Bound(one))),
         };
     }
 
-    /// <summary>Binds the parameter that takes the entity of a key event. Null if there is none.</summary>
-    private TriggerEntity? BindEntity(Dictionary<FunctionParameter, ParameterBinder?> binders)
+    private static List<string> NamesOf(string route)
     {
-        var found = default(TriggerEntity);
-        foreach (var parameter in _declaration.Manifest.IsStartedByKeysOnly ? _parameters : [])
-        {
-            if (binders[parameter] is null && TriggerEntity.Find(parameter) is { } entity)
-            {
-                var why = found is null
-                    ? entity.Validate(_declaration.Manifest)
-                    : TriggerEntity.Several;
-                found = why is null ? entity : throw new SignatureException(why);
-                binders[parameter] = static context => context.TriggerEntity;
-            }
-        }
-
-        return found ?? _declaration.TriggerEntity;
+        RouteSyntax.Read(route, out var names);
+        return names;
     }
 
-    /// <summary>
-    /// Returns the parameter that receives the payload, if any. The other inputs are read from the query
-    /// string.
-    /// </summary>
-    private List<FunctionParameter> FindPayloads(
-        List<FunctionParameter> inputs,
-        RequestArguments request
-    )
+    private ParameterFacts FactsOf(FunctionParameter parameter, IServiceProviderIsService? known)
     {
-        var payloads = inputs.ToList();
-        var hasForm = request.Bound.Exists(bound => bound.Part == RequestPart.Form);
-        if (!_declaration.Manifest.Http.IsEmpty)
+        var (type, name) = (parameter.Type, parameter.Declaration.Name);
+        var source = ParameterSource.Of(parameter.Declaration);
+        var isPlain = PayloadArgument.IsPlain(type) || PayloadArgument.IsStream(type);
+        return new(source?.Name ?? name, type.FullName, source?.Kind)
         {
-            var hasGroup = Array.Exists(_declared, one => one.Group is not null);
-            if (inputs.Count > 1 || request.HasRoutes || hasGroup || hasForm)
-            {
-                payloads.RemoveAll(one =>
-                    RequestArguments.IsNamed(one) && QueryArgument.IsSimple(one)
-                );
-            }
-
-            payloads.RemoveAll(one => RequestArguments.IsList(one) && !one.Type.IsArray);
-            if (payloads.Count > 1 || hasForm)
-            {
-                payloads.RemoveAll(RequestArguments.IsNamed);
-            }
-
-            if (payloads.Count > 1 || hasForm)
-            {
-                payloads.RemoveAll(RequestArguments.IsList);
-            }
-        }
-
-        if (hasForm && payloads.Count > 0)
-        {
-            throw new SignatureException(
-                $"The parameter {payloads[0]} would receive the body, but another parameter reads a form. "
-                    + "Mark the parameter [FromForm], or register its type as a service."
-            );
-        }
-
-        return payloads.Count <= 1
-            ? payloads
-            : throw new SignatureException(
-                $"The parameters {string.Join(" and ", payloads)} could each be the payload; "
-                    + "expected at most one. If the others are services, register their types, "
-                    + "or mark the parameters [Inject] or [FromKeyedServices]."
-            );
+            IsOptional = parameter.IsOptional,
+            IsContext = ContextArgument.TryBind(parameter) is not null,
+            IsInjected = InjectedArgument.IsMarked(parameter.Declaration),
+            IsService = InjectedArgument.IsService(type, known),
+            IsAbstract = type.IsAbstract,
+            IsEntity = QueryParsers.Implements(type, typeof(IEntity<>)),
+            IsInSomeKeys = name is not null && _declaration.Placeholders.Contains(name),
+            IsInAllKeys = name is not null && _declaration.Placeholders.AllContain(name),
+            IsSpanParsable = QueryParsers.Implements(parameter.ValueType, typeof(ISpanParsable<>)),
+            Text = name is null ? TextForm.None : QueryArgument.FormOf(parameter),
+            Payload = isPlain ? PayloadForm.Plain : PayloadForm.Json,
+        };
     }
 
-    /// <summary>
-    /// Returns whether a parameter that is not the payload gives no access to the request's body.
-    /// </summary>
-    private static bool IsOutsideBody(
+    private ParameterBinder BinderOf(
         FunctionParameter parameter,
+        BoundParameter bound,
         IServiceProviderIsService? known
     ) =>
-        parameter.Type == typeof(CancellationToken)
-        || parameter.Type == typeof(ClaimsPrincipal)
-        || ParameterSource.Of(parameter.Declaration) switch
+        bound.Source switch
         {
-            { Part: RequestPart.Route or RequestPart.Query or RequestPart.Header } => true,
-            null or { Kind: ParameterSource.Services } => QueryArgument.CanBind(parameter)
-                || (
-                    ContextArgument.TryBind(parameter) is null
-                    && InjectedArgument.TryBind(parameter, known) is not null
-                ),
-            _ => false,
+            ArgumentSource.Context => ContextArgument.TryBind(parameter)!,
+            ArgumentSource.Service => InjectedArgument.Bind(parameter, known),
+            ArgumentSource.Request => BindRequest(parameter, bound.Facts),
+            ArgumentSource.KeyPart => KeyPartArgument.Bind(parameter),
+            ArgumentSource.Entity => static context => context.TriggerEntity,
+            ArgumentSource.Payload => PayloadArgument.Bind(parameter),
+            _ => QueryArgument.Bind(
+                parameter,
+                RequestPart.Query,
+                bound.Facts.ValueName!,
+                bound.IsPayload ? PayloadArgument.Bind(parameter) : null
+            ),
         };
 
-    /// <summary>
-    /// Binds a parameter to the payload, to the query string, or to whichever of the two the
-    /// request contains.
-    /// </summary>
-    private ParameterBinder BindInput(
+    private ParameterBinder BindRequest(FunctionParameter parameter, ParameterFacts facts)
+    {
+        if (facts.Text == TextForm.None)
+        {
+            return (ParameterBinder)QueryParsers.Call(BindForm<object>, parameter.Type, facts);
+        }
+
+        var read = QueryArgument.Bind(parameter, PartOf(facts), facts.ValueName!);
+        return BindingRules.IsKeyPart(facts) && KeyPartArgument.Bind(parameter) is var ofKey
+            ? context => context.Trigger.IsKeyTrigger() ? ofKey(context) : read(context)
+            : read;
+    }
+
+    private static ParameterBinder BindForm<T>(ParameterFacts facts) =>
+        context => context.GetFormArgument<T>(facts.ValueName!, facts.IsOptional);
+
+    private RequestPart PartOf(ParameterFacts facts) =>
+        _rules.PartOf(facts) is { } part ? Enum.Parse<RequestPart>(part) : RequestPart.Query;
+
+    private TriggerEntity? EntityOf(FunctionParameter[] entities)
+    {
+        var entity = entities is [var first, ..] ? TriggerEntity.Describe(first) : null;
+        var reason =
+            entity?.Validate(_declaration.Manifest)
+            ?? (entities.Length > 1 ? TriggerEntity.Several : null);
+        return reason is null
+            ? entity ?? _declaration.TriggerEntity
+            : throw new SignatureException(reason);
+    }
+
+    private IEnumerable<EndpointParameter> Describe(
         FunctionParameter parameter,
-        bool isPayload,
-        List<EndpointParameter> bound
+        BoundParameter bound
     )
     {
-        var payload = isPayload ? PayloadArgument.Bind(parameter, _declaration.Manifest) : null;
-        var isList = RequestArguments.IsList(parameter);
-        var isQueried =
-            !_declaration.Manifest.Http.IsEmpty && (isList || RequestArguments.IsNamed(parameter));
-        var name = parameter.Declaration.Name!;
-        if (!isQueried || (isList && isPayload))
+        var (facts, source) = bound;
+        if (source == ArgumentSource.Payload || (bound.IsPayload && facts.IsList))
         {
-            bound.Add(EndpointParameter.OfBody(parameter.Type, parameter.IsOptional));
+            yield return EndpointParameter.OfBody(parameter.Type, facts.IsOptional);
         }
 
-        if (!isQueried)
+        if (
+            source
+            is ArgumentSource.Request
+                or ArgumentSource.Query
+                or ArgumentSource.QueryOrPayload
+        )
         {
-            return payload!;
-        }
-
-        bound.Add(
-            new EndpointParameter(RequestPart.Query, name, parameter.Type, parameter.IsOptional)
-        );
-        return QueryArgument.Bind(parameter, RequestPart.Query, name, payload);
-    }
-
-    private void Check(FunctionParameter parameter)
-    {
-        if (parameter.Type.IsByRef)
-        {
-            throw new SignatureException(
-                $"The parameter {parameter} is ref, out or in; expected a value."
-            );
-        }
-
-        if (parameter.Type.IsByRefLike || parameter.Type.IsPointer)
-        {
-            throw new SignatureException(
-                $"The parameter {parameter} has a type that functions cannot use; for bytes, "
-                    + "expected byte[], ReadOnlyMemory<byte> or ReadOnlySequence<byte>."
-            );
-        }
-
-        if (parameter.Type == typeof(Kv.KvKey) && _declaration.Manifest.Triggers.IsEmpty)
-        {
-            throw new SignatureException(
-                $"The parameter {parameter} receives the key of a key event, but the function has no "
-                    + "key trigger; expected OnSet, OnNew or OnDelete."
-            );
+            yield return new(PartOf(facts), facts.ValueName!, parameter.Type, facts.IsOptional);
         }
     }
+
+    // On the path /{app}/{function}, the query string supplies the route values.
+    private bool ReadsQuery(BoundParameter bound) =>
+        bound.Source is ArgumentSource.Query or ArgumentSource.Request
+        && PartOf(bound.Facts) switch
+        {
+            RequestPart.Route => _declaration.Manifest.Http.Any(http => http.Route is null),
+            var part => part == RequestPart.Query,
+        };
+
+    /// <summary>Returns whether a parameter gives no access to the request's body.</summary>
+    private bool IsOutsideBody(FunctionParameter parameter, BoundParameter bound) =>
+        bound.Source switch
+        {
+            ArgumentSource.Context => parameter.Type == typeof(CancellationToken)
+                || parameter.Type == typeof(ClaimsPrincipal),
+            ArgumentSource.Request => !_rules.IsForm(bound.Facts),
+            ArgumentSource.Query => !bound.Facts.IsList,
+            ArgumentSource.Service or ArgumentSource.KeyPart => bound.Facts.From != "Body",
+            _ => false,
+        };
 }

@@ -34,6 +34,18 @@ internal sealed record FunctionParameter(
     /// </summary>
     public object? Default => Declaration.HasDefaultValue ? Declaration.DefaultValue : null;
 
+    /// <summary>The type without <see cref="Nullable{T}"/>.</summary>
+    public Type ValueType => Nullable.GetUnderlyingType(Type) ?? Type;
+
+    /// <summary>Throws if <see cref="BindingRules"/> has returned a reason.</summary>
+    public void Refuse(string? reason)
+    {
+        if (reason is not null)
+        {
+            throw new SignatureException($"The parameter {this} {reason}.");
+        }
+    }
+
     /// <summary>Returns whether one of the attributes allows an empty body.</summary>
     public static bool HasEmptyBodyBehavior(IEnumerable<CustomAttributeData> attributes) =>
         attributes

@@ -8,11 +8,17 @@ namespace Waverless.Runtime.Managed;
 /// <summary>Binds parameters that are services from the invocation's scope.</summary>
 internal static class InjectedArgument
 {
-    /// <summary>Binds a parameter. Returns null if it is not a service.</summary>
+    public static bool IsMarked(ParameterInfo declaration) =>
+        declaration.IsDefined(typeof(InjectAttribute))
+        || declaration.IsDefined(typeof(FromKeyedServicesAttribute));
+
+    public static bool IsService(Type type, IServiceProviderIsService? known) =>
+        typeof(DbTransaction).IsAssignableFrom(type) || IsRegistered(type, known);
+
     /// <exception cref="SignatureException">A required service is not registered.</exception>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
-    public static ParameterBinder? TryBind(
+    public static ParameterBinder Bind(
         FunctionParameter parameter,
         IServiceProviderIsService? known
     )
@@ -20,15 +26,6 @@ internal static class InjectedArgument
         if (parameter.Declaration.GetCustomAttribute<FromKeyedServicesAttribute>() is { } keyed)
         {
             return Keyed(parameter, keyed.Key, known as IServiceProviderIsKeyedService);
-        }
-
-        var isMarked =
-            parameter.Declaration.IsDefined(typeof(InjectAttribute))
-            || ParameterSource.Of(parameter.Declaration)?.Kind == ParameterSource.Services
-            || typeof(DbTransaction).IsAssignableFrom(parameter.Type);
-        if (!isMarked && !IsRegistered(parameter.Type, known))
-        {
-            return null;
         }
 
         if (!parameter.IsOptional && known?.IsService(parameter.Type) == false)

@@ -35,19 +35,13 @@ internal sealed class ParameterGroup
             Members = [.. only.GetParameters().Select(Of)];
         }
 
-        if (
-            Members is []
-            || _type.IsAbstract
-            || parameter.IsOptional
-            || Array.Exists(Members, IsGroup)
-        )
-        {
-            throw new SignatureException(
-                $"The parameter {parameter} is marked [AsParameters]; expected a type that is neither "
-                    + "nullable nor abstract, with settable properties or one public constructor, and "
-                    + "without another [AsParameters]."
-            );
-        }
+        parameter.Refuse(
+            BindingRules.RefuseGroup(
+                canBeCreated: Members is not [] && !_type.IsAbstract,
+                parameter.IsOptional,
+                Array.Exists(Members, IsGroup)
+            )
+        );
     }
 
     public FunctionParameter[] Members { get; } = [];

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
 
@@ -32,7 +31,7 @@ internal static class PayloadArgument
     /// <exception cref="SignatureException">The type cannot be deserialized from JSON.</exception>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
-    public static ParameterBinder Bind(FunctionParameter parameter, FunctionManifest manifest)
+    public static ParameterBinder Bind(FunctionParameter parameter)
     {
         if (IsStream(parameter.Type))
         {
@@ -43,7 +42,7 @@ internal static class PayloadArgument
 
         if (!IsPlain(parameter.Type))
         {
-            return Json(parameter, manifest);
+            return Json(parameter);
         }
 
         if (parameter.Type == typeof(string))
@@ -88,16 +87,8 @@ internal static class PayloadArgument
 
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
-    private static ParameterBinder Json(FunctionParameter parameter, FunctionManifest manifest)
+    private static ParameterBinder Json(FunctionParameter parameter)
     {
-        if (manifest.IsStartedByKeysOnly)
-        {
-            throw new SignatureException(
-                $"The parameter {parameter} is not a registered service, so it would receive the "
-                    + $"payload. {KeyPayload.Explain(parameter.Type)}"
-            );
-        }
-
         var type = TypeOf(parameter);
         ParameterBinder present = parameter.AcceptsNull
             ? context => PayloadJson.Read(context, WebPayload.TypeOf(context, type))

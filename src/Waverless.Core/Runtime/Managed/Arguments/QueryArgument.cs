@@ -12,23 +12,14 @@ namespace Waverless.Runtime.Managed;
 [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
 internal static class QueryArgument
 {
-    /// <summary>Returns whether a parameter has a name, and a type that is parsed from a string.</summary>
-    public static bool CanBind(FunctionParameter parameter) =>
-        parameter.Declaration.Name is not null && QueryParsers.Of(parameter.Type) is not null;
-
-    /// <summary>
-    /// Returns whether a parameter has an enum or <c>IParsable</c> type. Other types that can be parsed
-    /// remain the payload if no other parameter receives it.
-    /// </summary>
-    public static bool IsSimple(FunctionParameter parameter) =>
-        CanBind(parameter)
-        && (TypeOf(parameter).IsEnum || QueryParsers.IsParsable(TypeOf(parameter)));
-
-    /// <summary>Returns whether a parameter has a name, and receives several parsed values.</summary>
-    public static bool IsArray(FunctionParameter parameter) =>
-        parameter.Declaration.Name is not null
-        && ElementOf(parameter) is { } element
-        && QueryParsers.Of(element) is not null;
+    public static TextForm FormOf(FunctionParameter parameter) =>
+        parameter.ValueType switch
+        {
+            var type when type == typeof(StringValues) => TextForm.StringValues,
+            var type when type.IsEnum || QueryParsers.IsParsable(type) => TextForm.Simple,
+            var type when QueryParsers.Of(ElementOf(parameter) ?? type) is null => TextForm.None,
+            var type => type.IsArray ? TextForm.Array : TextForm.TryParse,
+        };
 
     /// <summary>Binds a parameter to a named value of the request.</summary>
     /// <param name="parameter">The parameter.</param>
@@ -45,7 +36,7 @@ internal static class QueryArgument
         ParameterBinder? payload = null
     )
     {
-        var type = ElementOf(parameter) ?? TypeOf(parameter);
+        var type = ElementOf(parameter) ?? parameter.ValueType;
         return (ParameterBinder)
             typeof(QueryArgument)
                 .GetMethod(nameof(BindParsed), BindingFlags.Static | BindingFlags.NonPublic)!
@@ -62,7 +53,7 @@ internal static class QueryArgument
     )
     {
         var (isOptional, substitute) = (parameter.IsOptional, parameter.Default);
-        if (TypeOf(parameter) == typeof(StringValues))
+        if (parameter.ValueType == typeof(StringValues))
         {
             return context => context.GetStrings(part, name, isOptional) ?? substitute;
         }
@@ -82,11 +73,8 @@ internal static class QueryArgument
             : throw RequestValue.Missing(context, part, name, typeof(T));
     }
 
-    private static Type TypeOf(FunctionParameter parameter) =>
-        Nullable.GetUnderlyingType(parameter.Type) ?? parameter.Type;
-
     private static Type? ElementOf(FunctionParameter parameter) =>
-        TypeOf(parameter) == typeof(StringValues) ? typeof(string)
+        parameter.ValueType == typeof(StringValues) ? typeof(string)
         : parameter.Type.IsSZArray && parameter.Type != typeof(byte[])
             ? parameter.Type.GetElementType()
         : null;

@@ -30,23 +30,15 @@ internal sealed record TriggerEntity(
             static entry => T.Entity.IsEntity(entry) ? T.Entity.Decode(entry) : null
         );
 
-    /// <summary>Describes a parameter. Returns null if its type is not an entity.</summary>
+    /// <summary>Describes a parameter whose type is an entity.</summary>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]
     [RequiresDynamicCode(DelegateBinding.ReflectionWarning)]
-    public static TriggerEntity? Find(FunctionParameter parameter) =>
-        Array.Exists(
-            parameter.Type.GetInterfaces(),
-            one =>
-                one.IsGenericType
-                && one.GetGenericTypeDefinition() == typeof(IEntity<>)
-                && one.GetGenericArguments()[0] == parameter.Type
-        )
-            ? (TriggerEntity?)
-                typeof(TriggerEntity)
-                    .GetMethod(nameof(Of), BindingFlags.Static | BindingFlags.Public)!
-                    .MakeGenericMethod(parameter.Type)
-                    .Invoke(null, [parameter.IsOptional])
-            : null;
+    public static TriggerEntity Describe(FunctionParameter parameter) =>
+        (TriggerEntity)
+            typeof(TriggerEntity)
+                .GetMethod(nameof(Of), BindingFlags.Static | BindingFlags.Public)!
+                .MakeGenericMethod(parameter.Type)
+                .Invoke(null, [parameter.IsOptional])!;
 
     /// <summary>Returns the reason why a function cannot take the entity. Null if it can.</summary>
     public string? Validate(FunctionManifest manifest)

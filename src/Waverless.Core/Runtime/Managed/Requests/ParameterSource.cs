@@ -14,14 +14,10 @@ namespace Waverless.Runtime.Managed;
 internal sealed record ParameterSource(string Kind, string? Name)
 {
     public const string Body = "Body";
-    public const string Services = "Services";
 
     private const string Namespace = "Microsoft.AspNetCore.Mvc";
     private const string Prefix = "From";
     private const string Suffix = "Attribute";
-
-    /// <summary>Part of the request that contains the value. Null for the body and services.</summary>
-    public RequestPart? Part => Enum.TryParse<RequestPart>(Kind, out var part) ? part : null;
 
     /// <summary>Returns the source of a parameter. Null if no attribute sets it.</summary>
     [RequiresUnreferencedCode(DelegateBinding.ReflectionWarning)]

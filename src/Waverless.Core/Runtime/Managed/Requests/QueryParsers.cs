@@ -31,16 +31,19 @@ internal static class QueryParsers
                                 ?.CreateDelegate(typeof(QueryParser<>).MakeGenericType(type));
 
     /// <summary>Returns whether a type implements <see cref="IParsable{T}"/>.</summary>
-    public static bool IsParsable(Type type) =>
+    public static bool IsParsable(Type type) => Implements(type, typeof(IParsable<>));
+
+    /// <summary>Returns whether a type implements a generic interface with itself as the argument.</summary>
+    public static bool Implements(Type type, Type definition) =>
         type.GetInterfaces()
             .Any(implemented =>
                 implemented.IsGenericType
-                && implemented.GetGenericTypeDefinition() == typeof(IParsable<>)
+                && implemented.GetGenericTypeDefinition() == definition
                 && implemented.GetGenericArguments()[0] == type
             );
 
     /// <summary>Calls a generic method with another type argument.</summary>
-    private static object Call(Delegate method, Type type, params object[] arguments) =>
+    public static object Call(Delegate method, Type type, params object[] arguments) =>
         method.Method.GetGenericMethodDefinition().MakeGenericMethod(type).Invoke(null, arguments)!;
 
     private static MethodInfo? FindTryParse(Type type, params Type[] first) =>
