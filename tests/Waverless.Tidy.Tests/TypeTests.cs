@@ -47,7 +47,7 @@ public sealed class TypeTests
         );
     }
 
-    private static IEnumerable<Type> Types() =>
+    internal static IEnumerable<Type> Types() =>
         Assemblies
             .Select(name => Assembly.Load(name))
             .SelectMany(assembly => assembly.GetTypes())

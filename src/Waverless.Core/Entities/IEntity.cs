@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Entities;
 
 /// <summary>
@@ -9,6 +11,7 @@ public interface IEntity<T>
     where T : class, IEntity<T>
 {
     /// <summary>Describes how instances of the type are stored.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     static abstract EntityType<T> Entity { get; }
 
     /// <summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Kv;
 
 /// <summary>
@@ -13,7 +11,6 @@ namespace Waverless.Kv;
 /// <param name="DeadlineMs">
 /// Store time at which the value expires, in Unix milliseconds. 0 if it does not expire.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KvRead(bool Found, ulong Number, int Length, long DeadlineMs = 0)
 {
     /// <summary>The result for an absent key.</summary>

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Waverless.Kv;
 
 /// <summary>
 /// Describes a scan that returns its entries in pages. The continuation token of a page is
 /// sufficient to read the next page, even after a restart of the node.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KvScan
 {
     /// <summary>Range to read. Its limit applies to each page.</summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Kv;
 
 /// <summary>
@@ -11,5 +9,4 @@ namespace Waverless.Kv;
 /// Opaque token for the next page. It consists of letters, digits, <c>-</c> and <c>_</c>, and is
 /// valid until the store is restored from a backup. Null if this is the last page.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KvScanPage(IReadOnlyList<KvEntry> Entries, string? Continuation);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Messaging;
 
 /// <summary>
@@ -8,7 +6,6 @@ namespace Waverless.Messaging;
 /// opened on demand, kept open, and reopened with backoff. If a connection is lost, only messages
 /// that are in transit on it are lost.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITransport : IAsyncDisposable
 {
     /// <summary>A short name in lower case: <c>quic</c>, <c>tcp</c> or <c>memory</c>.</summary>

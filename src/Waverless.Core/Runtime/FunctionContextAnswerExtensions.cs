@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -20,6 +21,7 @@ public static class FunctionContextAnswerExtensions
     /// <summary>Creates a text response in UTF-8. Default media type: <c>text/plain</c>.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="text">Text of the response. Null for a response without a body.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvocationResult AnswerText(this FunctionContext context, string? text)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -35,6 +37,7 @@ public static class FunctionContextAnswerExtensions
     /// <param name="bytes">
     /// Bytes of the response. They are not copied. Null for a response without a body.
     /// </param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvocationResult AnswerBytes(this FunctionContext context, byte[]? bytes)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -48,6 +51,7 @@ public static class FunctionContextAnswerExtensions
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="bytes">Bytes of the response. They are not copied.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvocationResult AnswerBytes(
         this FunctionContext context,
         ReadOnlyMemory<byte> bytes
@@ -62,6 +66,7 @@ public static class FunctionContextAnswerExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="value">Value to serialize.</param>
     /// <param name="type">JSON metadata of the type.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvocationResult AnswerJson<T>(
         this FunctionContext context,
         T value,
@@ -85,6 +90,7 @@ public static class FunctionContextAnswerExtensions
     /// <param name="result">
     /// The result. If the result is a failure, the function's writes are not committed.
     /// </param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvocationResult Answer(this FunctionContext context, InvocationResult result)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -105,6 +111,7 @@ public static class FunctionContextAnswerExtensions
     /// <exception cref="InvalidOperationException">
     /// The JSON context does not contain the type.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static InvocationResult Answer(
         this FunctionContext context,
         FunctionResponse response,
@@ -133,6 +140,7 @@ public static class FunctionContextAnswerExtensions
     /// <exception cref="InvalidOperationException">
     /// The host does not use ASP.NET Core, or has not called <c>MapWaverless</c>.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<InvocationResult> AnswerResultAsync(
         this FunctionContext context,
         object result

@@ -57,6 +57,7 @@ public static class FunctionContextPayloadExtensions
     /// The payload is too long or is not valid text, as for
     /// <see cref="ReadTextAsync(FunctionContext)"/>.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<string> ReadTextAsync(this FunctionContext context, string name)
     {
         await context.ReadBytesAsync();
@@ -101,6 +102,7 @@ public static class FunctionContextPayloadExtensions
     /// The payload is null or is not valid JSON for the type (<c>BadPayload</c>), or is longer than
     /// the function's limit (<c>PayloadTooLarge</c>).
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<T> ReadNeededJsonAsync<T>(
         this FunctionContext context,
         JsonTypeInfo<T> type

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -20,6 +21,7 @@ public static class FunctionContextValidationExtensions
     /// itself.
     /// </param>
     /// <returns>The value.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T Validate<T>(
         this FunctionContext context,
         string name,
@@ -46,6 +48,7 @@ public static class FunctionContextValidationExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: at least one value was not valid.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static void ThrowIfInvalid(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

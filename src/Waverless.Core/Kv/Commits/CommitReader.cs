@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Binary;
 using Waverless.Events;
 
@@ -8,7 +7,6 @@ namespace Waverless.Kv;
 /// Reads the operations of an encoded commit. Malformed bytes end the read and set
 /// <see cref="Error"/>. The reader never throws and never reads beyond the given bytes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct CommitReader
 {
     private readonly int _totalBytes;

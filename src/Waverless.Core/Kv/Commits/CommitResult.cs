@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Waverless.Kv;
 
 /// <summary>Status of a commit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommitStatus
 {
     /// <summary>All operations took effect at <see cref="CommitResult.Revision"/>.</summary>
@@ -26,7 +23,6 @@ public enum CommitStatus
 }
 
 /// <summary>Reason why a commit was rejected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommitRejection
 {
     /// <summary>The commit was not rejected.</summary>
@@ -110,7 +106,6 @@ public enum CommitRejection
 /// </param>
 /// <param name="Rejection">Reason for a rejection.</param>
 /// <param name="Reason">Error message for users. Null if the commit was not rejected.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CommitResult(
     CommitStatus Status,
     Revision Revision,

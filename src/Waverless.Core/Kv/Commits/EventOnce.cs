@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Kv;
 
 /// <summary>
@@ -14,7 +12,6 @@ namespace Waverless.Kv;
 /// <param name="Fingerprint">
 /// Hash of the event's content, to detect that the idempotency key was reused with other content.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EventOnce(
     ReadOnlyMemory<byte> Key,
     long LifetimeMs,

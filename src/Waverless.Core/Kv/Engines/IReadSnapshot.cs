@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 
 namespace Waverless.Kv;
 
@@ -7,7 +6,6 @@ namespace Waverless.Kv;
 /// A snapshot of one partition. All reads see the same commits and the same store time. The store
 /// keeps the data of the snapshot on disk until the snapshot is disposed. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReadSnapshot : IDisposable
 {
     /// <summary>

@@ -15,6 +15,7 @@ public static class FunctionContextBindingExtensions
     /// </summary>
     /// <typeparam name="T">Type of the parameter.</typeparam>
     /// <param name="context">Context of the invocation.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool IsPayloadArgument<T>(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -27,6 +28,7 @@ public static class FunctionContextBindingExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="name">Name of the parameter.</param>
     /// <param name="isOptional">Whether the parameter is nullable or has a default value.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool IsQueryArray(this FunctionContext context, string name, bool isOptional)
     {
         ArgumentNullException.ThrowIfNull(context);
@@ -45,6 +47,7 @@ public static class FunctionContextBindingExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the value is missing or cannot be parsed.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T GetArgument<T>(
         this FunctionContext context,
         RequestPart part,
@@ -63,6 +66,7 @@ public static class FunctionContextBindingExtensions
     /// <param name="parser">Converts the text of the value.</param>
     /// <param name="value">The value, if it is present.</param>
     /// <exception cref="InvocationRefusedException"><c>BadPayload</c>: the value is not valid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool TryGetArgument<T>(
         this FunctionContext context,
         RequestPart part,
@@ -73,6 +77,7 @@ public static class FunctionContextBindingExtensions
 
     /// <summary>Returns all values of the request that have a name. Empty if there are none.</summary>
     /// <inheritdoc cref="GetArgument"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T[] GetArguments<T>(
         this FunctionContext context,
         RequestPart part,
@@ -86,6 +91,7 @@ public static class FunctionContextBindingExtensions
     /// <param name="name">Name of the values.</param>
     /// <param name="isOptional">Whether the result is null if there are no values.</param>
     /// <exception cref="InvocationRefusedException"><c>BadPayload</c>: there are no values.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static StringValues? GetStrings(
         this FunctionContext context,
         RequestPart part,
@@ -131,6 +137,7 @@ public static class FunctionContextBindingExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the value is missing or is not valid.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T GetFormArgument<T>(this FunctionContext context, string name, bool isOptional)
     {
         ArgumentNullException.ThrowIfNull(context);

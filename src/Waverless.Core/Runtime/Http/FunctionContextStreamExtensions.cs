@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
 using System.Text;
@@ -36,6 +37,7 @@ public static class FunctionContextStreamExtensions
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="content">The stream. Null for a response without a body.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<InvocationResult> AnswerStreamAsync(
         this FunctionContext context,
         Stream? content
@@ -53,6 +55,7 @@ public static class FunctionContextStreamExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="items">The items.</param>
     /// <param name="type">JSON metadata of the items.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<InvocationResult> AnswerItemsAsync<T>(
         this FunctionContext context,
         IAsyncEnumerable<T> items,
@@ -82,6 +85,7 @@ public static class FunctionContextStreamExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="events">The events.</param>
     /// <param name="type">JSON metadata of the data. Null for strings, which are sent as they are.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<InvocationResult> AnswerEventsAsync<T>(
         this FunctionContext context,
         IAsyncEnumerable<SseItem<T>> events,

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Events;
 
 /// <summary>
@@ -17,5 +15,4 @@ namespace Waverless.Events;
 /// Distance from the root call: 0 for the call itself, 1 for an event that the call causes directly,
 /// and so on.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CascadeRef(uint RootNode, ulong BootId, ulong Id, int Depth);

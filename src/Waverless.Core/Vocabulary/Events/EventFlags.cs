@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Waverless.Events;
 
 /// <summary>
 /// Flags that the platform sets on an event. The values are part of the disk and wire format.
 /// </summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EventFlags : byte
 {
     /// <summary>No flags.</summary>

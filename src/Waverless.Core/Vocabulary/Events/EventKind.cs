@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Waverless.Events;
 
 /// <summary>Kind of an event. The values are part of the disk and wire format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EventKind : byte
 {
     /// <summary>A key was written.</summary>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text;
 using Waverless.Binary;
 using Waverless.Kv;
@@ -27,7 +26,6 @@ namespace Waverless.Events;
 /// appends the trace state. Each record uses the lowest version that supports its content.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventRecord
 {
     internal const byte Version = 1;

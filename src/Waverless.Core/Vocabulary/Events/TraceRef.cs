@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Waverless.Events;
@@ -8,7 +7,6 @@ namespace Waverless.Events;
 /// <param name="TraceLow">Last eight bytes of the trace id, big-endian.</param>
 /// <param name="Span">The span id, big-endian.</param>
 /// <param name="Flags">Trace flags. Bit 0 is "sampled".</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Span, byte Flags)
 {
     /// <summary>
