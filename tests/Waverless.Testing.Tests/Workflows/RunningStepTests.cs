@@ -59,6 +59,53 @@ public sealed class RunningStepTests
         Assert.Equal(["held"], _log);
     }
 
+    [Theory]
+    [InlineData(true, "held finally undo")]
+    [InlineData(false, "held undo")]
+    public async Task A_step_in_finally_runs_only_if_the_cancelled_step_throws(
+        bool throws,
+        string expected
+    )
+    {
+        await using var flow = await FlowHost.StartAsync(
+            async (context, _) =>
+            {
+                context.OnFailure(() => context.Step("undo", () => Note("undo")));
+                try
+                {
+                    await context.Step(
+                        "reserve",
+                        async ct =>
+                        {
+                            await HoldAsync(ct);
+                            if (throws)
+                            {
+                                ct.ThrowIfCancellationRequested();
+                            }
+                        }
+                    );
+                }
+                finally
+                {
+#pragma warning disable WVL034 // The test shows the case that the analyzer reports.
+                    await context.Step("finally", () => Note("finally"));
+#pragma warning restore WVL034
+                }
+
+                return "";
+            }
+        );
+        var id = await BeginAsync(flow);
+
+        await flow.Workflows.CancelAsync(FlowHost.Function, id, Ct);
+        await _cancelled.Task;
+        _release.SetResult();
+        await flow.Host.RunUntilIdleAsync(Ct);
+
+        Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync(id)).State);
+        Assert.Equal(expected, string.Join(' ', _log));
+    }
+
     [Fact]
     public async Task A_termination_does_not_wait_for_the_step()
     {
