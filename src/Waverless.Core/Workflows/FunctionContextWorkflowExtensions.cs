@@ -39,18 +39,20 @@ public static class FunctionContextWorkflowExtensions
             ?? throw new NotSupportedException("This host does not support workflows.");
         var id = options?.Id ?? host.Records.NewKey();
         var json = JsonCodec.WritePayload(input, type);
+        var restarts = options?.RestartIfEnded == true;
         var start =
-            options?.RestartIfEnded == true ? WorkflowMessage.Restart
-            : options?.Delay > TimeSpan.Zero
+            options?.Delay > TimeSpan.Zero
                 ? WorkflowMessage.StartOf(host.Records.Now) with
                 {
                     Name = WorkflowMessage.Announced,
                 }
+            : restarts ? WorkflowMessage.Restart
             : new(WorkflowInputKind.Start);
         return StartAsync(
             context,
             WorkflowMessage.Create(function, id, start, json, options?.Delay ?? default),
-            createdMs: start.Step
+            createdMs: start.Step,
+            restarts
         );
     }
 
@@ -146,7 +148,8 @@ public static class FunctionContextWorkflowExtensions
     private static async ValueTask<string> StartAsync(
         FunctionContext context,
         Message message,
-        long createdMs
+        long createdMs,
+        bool restarts
     )
     {
         var id = message.Options.OrderingKey!;
@@ -155,11 +158,14 @@ public static class FunctionContextWorkflowExtensions
         {
             // The workflow must accept events and cancellations during the delay, and needs a
             // status record to do so. Send an extra message that creates the record immediately.
-            var announce = new WorkflowInput(WorkflowInputKind.Announce, createdMs);
+            var announce = WorkflowMessage.Announce(
+                createdMs,
+                restarts ? message.Options.Delay : null
+            );
             batch.Add(
                 message with
                 {
-                    Payload = default,
+                    Payload = restarts ? message.Payload : default,
                     Options = message.Options with { Delay = TimeSpan.Zero },
                     Request = announce.Encode(),
                 }

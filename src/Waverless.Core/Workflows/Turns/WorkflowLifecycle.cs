@@ -105,8 +105,21 @@ internal sealed class WorkflowLifecycle(
     {
         journal.Truncate(0);
         journal.RemoveRecords();
-        var status = journal.Status.HasEnded ? journal.Status.Restarted(turn.Now) : journal.Status;
+        var delay = WorkflowMessage.RestartDelayOf(turn.Input);
+        var now = delay is null
+            ? turn.Now
+            : DateTimeOffset.FromUnixTimeMilliseconds(turn.Input.Step);
+        var status = journal.Status.HasEnded ? journal.Status.Restarted(now) : journal.Status;
         journal.Put(status with { WaitsFor = ["start"] });
+        if (delay is { } time && status.CreatedAt > now)
+        {
+            // The new run must be younger than the ended run, which makes the sender's start look outdated.
+            turn.Outbox.SendSelf(
+                WorkflowMessage.StartOf(status.CreatedAt),
+                time,
+                turn.Event.Payload
+            );
+        }
     }
 
     /// <summary>

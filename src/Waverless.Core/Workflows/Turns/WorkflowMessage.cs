@@ -1,3 +1,4 @@
+using System.Globalization;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -17,6 +18,23 @@ internal static class WorkflowMessage
     /// <summary>Returns a delayed start that applies only to the status with a creation time.</summary>
     public static WorkflowInput StartOf(DateTimeOffset createdAt) =>
         new(WorkflowInputKind.Start, createdAt.ToUnixTimeMilliseconds());
+
+    /// <summary>Returns the input that creates the status of a delayed workflow.</summary>
+    /// <param name="createdMs">Creation time of the workflow in Unix milliseconds.</param>
+    /// <param name="restartDelay">The delay, if the workflow replaces an ended one. Otherwise null.</param>
+    public static WorkflowInput Announce(long createdMs, TimeSpan? restartDelay) =>
+        new(WorkflowInputKind.Announce, createdMs, restartDelay?.ToString() ?? "");
+
+    /// <summary>Returns the delay of an announced restart. Null for any other input.</summary>
+    public static TimeSpan? RestartDelayOf(WorkflowInput input) =>
+        input.Kind == WorkflowInputKind.Announce
+        && TimeSpan.TryParse(input.Name, CultureInfo.InvariantCulture, out var delay)
+            ? delay
+            : null;
+
+    /// <summary>Returns whether an input replaces a workflow that has ended.</summary>
+    public static bool Restarts(WorkflowInput input) =>
+        input == Restart || RestartDelayOf(input) is not null;
 
     /// <summary>Creates the message that starts a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>

@@ -66,11 +66,15 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
                 }
             );
 
-    public void SendSelf(WorkflowInput message, TimeSpan delay) =>
+    public void SendSelf(
+        WorkflowInput message,
+        TimeSpan delay,
+        ReadOnlyMemory<byte> payload = default
+    ) =>
         Batch.Add(
             new Message(
                 address,
-                default,
+                payload,
                 new MessageOptions
                 {
                     OrderingKey = id,

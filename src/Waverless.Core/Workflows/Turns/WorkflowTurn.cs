@@ -111,7 +111,7 @@ internal sealed class WorkflowTurn(
     {
         if (
             journal.Status.WaitsFor is [WorkflowRecords.Restarting]
-            || (journal.Status.HasEnded && turn.Input == WorkflowMessage.Restart)
+            || (journal.Status.HasEnded && WorkflowMessage.Restarts(turn.Input))
         )
         {
             loaded = null;
