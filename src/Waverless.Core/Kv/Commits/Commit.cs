@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Waverless.Binary;
 using Waverless.Events;
 
@@ -14,7 +13,6 @@ namespace Waverless.Kv;
 /// The object keeps its operations in encoded form. Logs and messages between nodes contain the
 /// bytes of <see cref="Encoded"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Commit
 {
     internal const byte Version = 1;

@@ -28,7 +28,7 @@ internal static class FunctionAccess
                 context.Resources.InterruptToken
             );
             context.Payload = Payload.From(bytes, context.Payload.ContentType);
-            (context.Host as InvocationHost)?.SetBuffered(context.Payload);
+            (context.Host as INodeHost)?.Logs.SetBuffered(context.Payload);
         }
     }
 
@@ -59,7 +59,7 @@ internal static class FunctionAccess
     /// The function cannot have a database transaction.
     /// </exception>
     public static void DemandTransaction(this FunctionContext context) =>
-        (context.Host as ITransactionHost)?.DemandTransaction();
+        (context.Host as INodeHost)?.DemandTransaction();
 
     /// <summary>Returns the id for a new job.</summary>
     public static JobId NewJobId(
@@ -67,14 +67,14 @@ internal static class FunctionAccess
         string function,
         JobOptions options
     ) =>
-        context.Host is IJobHost host
+        context.Host is INodeHost host
             ? host.NewJobId(function, options)
             : throw new NotSupportedException("This host does not support jobs.");
 
     /// <summary>Creates a service scope that is separate from the invocation's scope.</summary>
     public static AsyncServiceScope CreateScope(this FunctionContext context)
     {
-        (context.Host as InvocationHost)?.ExpectLogs();
+        (context.Host as INodeHost)?.ExpectLogs();
         return context.Resources.Environment.Scopes.CreateAsyncScope();
     }
 

@@ -92,7 +92,7 @@ internal struct InvocationResources(
             return present;
         }
 
-        (context.Host as InvocationHost)?.ExpectLogs();
+        (context.Host as INodeHost)?.ExpectLogs();
         var fresh = environment.Scopes.CreateScope();
         environment.Carried?.Write(fresh.ServiceProvider, call.Carried);
         if (environment.HasClients)

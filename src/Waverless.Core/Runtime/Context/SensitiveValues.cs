@@ -65,11 +65,7 @@ internal static class SensitiveValues
     /// <summary>Returns an exception whose text contains no sensitive values of the input.</summary>
     public static Exception MaskSecrets(this FunctionContext context, Exception exception) =>
         InvocationSecrets
-            .Of(
-                context.Call,
-                (context.Host as InvocationHost)?.Runner.Commits.Catalog,
-                context.Payload
-            )
+            .Of(context.Call, (context.Host as INodeHost)?.Catalog, context.Payload)
             ?.Mask(exception)
         ?? exception;
 

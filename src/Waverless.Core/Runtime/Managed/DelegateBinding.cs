@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Invocations;
 

@@ -104,10 +104,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             _ = AbandonAsync(leftBehind, context, result.Status);
         }
-        else if (
-            context.Resources.Transaction is { } transaction
-            && host is ITransactionHost committing
-        )
+        else if (context.Resources.Transaction is { } transaction && host is INodeHost committing)
         {
             committing.Join(transaction, () => EndAsync(context));
         }

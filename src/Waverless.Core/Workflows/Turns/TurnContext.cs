@@ -18,7 +18,7 @@ internal sealed class TurnContext
     {
         (Function, Input) = (context, input);
         Host =
-            context.Host as IWorkflowHost
+            (context.Host as INodeHost)?.Workflows
             ?? throw new NotSupportedException("This host does not support workflows.");
         Id = Encoding.UTF8.GetString(Event.OrderingKey.Span);
         Cause = Call.EventId.ToString();

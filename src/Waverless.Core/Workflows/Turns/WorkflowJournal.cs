@@ -1,4 +1,5 @@
 using Waverless.Diagnostics;
+using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
