@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
-using Waverless.History;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
@@ -29,7 +28,6 @@ using Waverless.Runtime.Managed;
 using Waverless.Scheduling;
 using Waverless.Storage;
 using Waverless.Timers;
-using Waverless.Views;
 using Waverless.Wasm;
 using Waverless.Workflows;
 
@@ -159,7 +157,6 @@ public static class WaverlessServiceCollectionExtensions
             provider.GetRequiredService<Node>().Cluster
         ));
         AddViews(services);
-        AddHistory(services);
         services.AddSingleton<JoinCoordinator>();
         services.AddSingleton<IClusterNodes, ClusterNodes>();
         services.AddSingleton(IndexBuilds.CreateCatalog);
@@ -172,44 +169,11 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<ProcessMeter>();
         services.AddSingleton<NodeDetails>();
         services.AddSingleton<NodeAlerts>();
-        services.AddSingleton<INodeView, NodesView>();
-        services.AddSingleton<INodeView, OverviewView>();
-        services.AddSingleton<INodeView, SeriesView>();
-        services.AddSingleton<INodeView, AppsView>();
-        services.AddSingleton<INodeView, AppView>();
-        services.AddSingleton<INodeView, FunctionsView>();
-        services.AddSingleton<INodeView, KeysView>();
-        services.AddSingleton<INodeView, LocksView>();
-        services.AddSingleton<INodeView, TimersView>();
         services.AddSingleton<DeadLetterResponses>();
         services.AddSingleton<JobResponses>();
         services.AddSingleton<WorkflowResponses>();
         services.AddSingleton<WorkflowProblems>();
-        services.AddSingleton<INodeView>(provider => new CountsView(
-            provider.GetRequiredService<WorkflowProblems>().Counter
-        ));
-        services.AddSingleton<INodeView>(provider => new CountsView(
-            new StateCounter(
-                StatusKind.Jobs,
-                provider.GetRequiredService<Node>(),
-                provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-            )
-        ));
-        foreach (var name in DeadLetterView.Names)
-        {
-            services.AddSingleton<INodeView>(provider => new DeadLetterView(
-                provider.GetRequiredService<Node>(),
-                name
-            ));
-        }
-
-        services.AddSingleton<INodeView, TriggersView>();
-        services.AddSingleton<INodeView, TriggerChange>();
-        services.AddSingleton<INodeView, LogsView>();
-        services.AddSingleton<INodeView, AuditView>();
-        services.AddSingleton<INodeView, LiveGraphView>();
-        services.AddSingleton<INodeView, DoctorView>();
+        services.AddSingleton(AllViews.Create);
         services.AddSingleton<MachineChecks>();
         services.AddSingleton<NodeChecks>();
         services.AddSingleton<AuditLog>();
@@ -238,19 +202,6 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<ILogger<T>>(provider => new Logger<T>(
             provider.GetRequiredService<NodeLoggers>()
         ));
-
-    private static void AddHistory(IServiceCollection services)
-    {
-        void View(Func<Node, INodeView> create) =>
-            services.AddSingleton(provider => create(provider.GetRequiredService<Node>()));
-
-        View(node => new HistoryView(node.History));
-        View(node => new HistoryEntryView(node.History));
-        View(node => new HistoryRecordView(node.History));
-        View(node => new TraceView(node.History));
-        View(node => new KeyChangesView(node.KeyHistory));
-        View(node => new PastValueView(node.KeyHistory));
-    }
 
     private static void AddOptions(IServiceCollection services)
     {

@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Jobs;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -109,9 +109,10 @@ internal sealed class JobStatusRoute(
     private static async Task WriteAsync(HttpContext context, Job job)
     {
         var isShown = await FailureDetails.AreShownToAsync(context);
-        var answer = ViewResponse.Of(json =>
-            JobStatusJson.WriteMembers(json, job, isShown, withResult: true)
+        var shown = job with { Error = isShown ? job.Error : null, StackTrace = null };
+        await ViewResponses.WriteAsync(
+            context,
+            ApiJson.ResponseOf(JobDescriptions.DetailOf(shown))
         );
-        await ViewResponses.WriteAsync(context, answer);
     }
 }

@@ -2,8 +2,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Problems;
+using Waverless.Cluster.Views;
 using Waverless.Hosting.Views;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Management;
 

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Waverless.Views;
+using Waverless.Cluster.Views;
 
 namespace Waverless.AspNetCore.Management;
 

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 using Waverless.Kv;
 using Waverless.Maintenance;
 
@@ -84,21 +85,14 @@ internal sealed class MaintenanceRoutes(
         var report = await node.Maintenance.VerifyAsync(context.RequestAborted);
         await ManagementResponse.WriteAsync(
             context,
-            json =>
-            {
-                json.WriteBoolean("sound", report.IsSound);
-                json.WriteNumber("partitions", report.Partitions);
-                json.WriteNumber("records", report.Records);
-                json.WriteNumber("bytes", report.Bytes);
-                json.WriteNumber("defectCount", report.DefectCount);
-                json.WriteStartArray("defects");
-                foreach (var defect in report.Defects)
-                {
-                    json.WriteStringValue(defect);
-                }
-
-                json.WriteEndArray();
-            }
+            new IntegrityInfo(
+                report.IsSound,
+                report.Partitions,
+                report.Records,
+                report.Bytes,
+                report.DefectCount,
+                [.. report.Defects]
+            )
         );
     }
 
@@ -139,7 +133,7 @@ internal sealed class MaintenanceRoutes(
                 Path.Combine(Path.GetFullPath(parent), name),
                 context.RequestAborted
             );
-            await RespondAsync(context, report, name);
+            await ManagementResponse.WriteAsync(context, Describe(report, name));
         }
         catch (StorageException failure)
         {
@@ -160,32 +154,18 @@ internal sealed class MaintenanceRoutes(
         }
     }
 
-    private static Task RespondAsync(HttpContext context, BackupReport report, string name) =>
-        ManagementResponse.WriteAsync(
-            context,
-            json =>
-            {
-                json.WriteString("name", name);
-                json.WriteString("folder", report.Folder);
-                json.WriteString(
-                    "created",
-                    report.CreatedUtc.ToString("O", CultureInfo.InvariantCulture)
-                );
-                json.WriteNumber("incarnation", report.Incarnation);
-                json.WriteNumber("files", report.Files);
-                json.WriteNumber("bytes", report.Bytes);
-                json.WriteStartArray("partitions");
-                foreach (var partition in report.Partitions)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("app", partition.Id.App);
-                    json.WriteNumber("partition", partition.Id.Number);
-                    json.WriteNumber("revision", partition.Revision);
-                    json.WriteEndObject();
-                }
-
-                json.WriteEndArray();
-            }
+    private static BackupInfo Describe(BackupReport report, string name) =>
+        new(
+            name,
+            report.Folder,
+            new Timestamp(report.CreatedUtc.ToString("O", CultureInfo.InvariantCulture)),
+            report.Incarnation,
+            report.Files,
+            report.Bytes,
+            [
+                .. from one in report.Partitions
+                select new BackupPartitionInfo(one.Id.App, one.Id.Number, one.Revision),
+            ]
         );
 
     private static Task RejectBusyAsync(HttpContext context, string what) =>

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.Events;
+using Waverless.Hosting.Api;
 using Waverless.Maintenance;
 
 namespace Waverless.AspNetCore.Management;
@@ -22,49 +23,27 @@ internal sealed class StoreRoutes(NodeAccess node)
     private async Task GetStatisticsAsync(HttpContext context)
     {
         var statistics = await node.Maintenance.GetStatisticsAsync(context.RequestAborted);
-        await ManagementResponse.WriteAsync(context, json => Write(json, statistics));
+        var partitions = statistics.Partitions.Select(one => new PartitionSizeInfo(
+            one.Id.App,
+            one.Id.Number,
+            Describe(one.Keys),
+            one.Events.OrderBy(item => item.Key)
+                .ToDictionary(item => Name(item.Key), item => Describe(item.Value)),
+            Describe(one.ChangeLog.Size),
+            one.ChangeLog.Last
+        ));
+        var store = new StoreInfo(
+            statistics.TableBytes,
+            statistics.LogBytes,
+            statistics.MemoryBytes,
+            statistics.FreeDiskBytes,
+            [.. partitions]
+        );
+        await ManagementResponse.WriteAsync(context, store);
     }
 
-    private static void Write(Utf8JsonWriter json, StoreStatistics statistics)
-    {
-        json.WriteNumber("tableBytes", statistics.TableBytes);
-        json.WriteNumber("logBytes", statistics.LogBytes);
-        json.WriteNumber("memoryBytes", statistics.MemoryBytes);
-        if (statistics.FreeDiskBytes is { } free)
-        {
-            json.WriteNumber("freeDiskBytes", free);
-        }
-
-        json.WriteStartArray("partitions");
-        foreach (var partition in statistics.Partitions)
-        {
-            json.WriteStartObject();
-            json.WriteString("app", partition.Id.App);
-            json.WriteNumber("partition", partition.Id.Number);
-            Write(json, "keys", partition.Keys);
-            json.WriteStartObject("events");
-            foreach (var (state, size) in partition.Events.OrderBy(item => item.Key))
-            {
-                Write(json, Name(state), size);
-            }
-
-            json.WriteEndObject();
-            Write(json, "changeLog", partition.ChangeLog.Size);
-            json.WriteNumber("revision", partition.ChangeLog.Last);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-    }
-
-    private static void Write(Utf8JsonWriter json, string name, SizeEstimate size)
-    {
-        json.WriteStartObject(name);
-        json.WriteNumber("count", size.Count);
-        json.WriteNumber("bytes", size.Bytes);
-        json.WriteBoolean("exact", size.IsExact);
-        json.WriteEndObject();
-    }
+    private static SizeInfo Describe(SizeEstimate size) =>
+        new(size.Count, size.Bytes, size.IsExact);
 
     private static string Name(EventState state) =>
         JsonNamingPolicy.CamelCase.ConvertName(state.ToString());

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Management.Keys;
-using Waverless.Views;
+using Waverless.Cluster.Views;
 
 namespace Waverless.AspNetCore.Management;
 

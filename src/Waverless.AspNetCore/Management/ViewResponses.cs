@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster.Views;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Management;
 

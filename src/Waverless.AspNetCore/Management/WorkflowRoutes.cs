@@ -6,9 +6,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Management.Keys;
 using Waverless.AspNetCore.Problems;
+using Waverless.Cluster.Views;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
-using Waverless.Views;
 using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Management;

@@ -1,7 +1,7 @@
 using Waverless.Apps;
+using Waverless.Cluster.Views;
 using Waverless.Hosting.Cluster;
 using Waverless.Invocations;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Problems;
 

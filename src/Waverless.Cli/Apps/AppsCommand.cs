@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -47,9 +47,9 @@ internal static class AppsCommand
             ("limit", run.Get(PageOptions.Limit)),
             ("after", run.Get(PageOptions.After))
         );
-        var answer = await run.Node.GetAsync("apps", query, ct);
-        run.Output.PrintResponse(answer, () => TableOf(answer));
-        run.NoteNext(answer);
+        var answer = await run.Node.GetAsync<AppList>("apps", query, ct);
+        run.Output.PrintResponse(answer, TableOf);
+        run.NoteNext(answer.Value);
     }
 
     private static async Task ShowAsync(
@@ -60,33 +60,32 @@ internal static class AppsCommand
     )
     {
         var path = "apps/" + Uri.EscapeDataString(app);
-        var answer = await run.Node.GetAsync(path, QueryText.None, ct);
+        var (detail, json) = await run.Node.GetAsync<AppDetail>(path, QueryText.None, ct);
         if (run.Output.IsJson)
         {
-            run.Output.Json(answer);
+            run.Output.Json(json);
             return;
         }
 
         if (isManifest)
         {
-            run.Output.Text(answer.Text("manifest")?.TrimEnd() ?? "");
+            run.Output.Text(detail.Manifest?.TrimEnd() ?? "");
             return;
         }
 
         run.Output.Members(
-            answer,
-            "app",
-            "version",
-            "deployed",
-            "runtime",
-            "backlog",
-            "deadLetters"
+            ("app", detail.App),
+            ("version", detail.Version),
+            ("deployed", detail.Deployed),
+            ("runtime", detail.Runtime),
+            ("backlog", detail.Backlog),
+            ("dead letters", detail.DeadLetters)
         );
-        run.Output.Table(FunctionTable.Of(answer.List("functions")));
-        run.Output.Table(VersionsOf(answer));
+        run.Output.Table(FunctionTable.Of(detail.Functions));
+        run.Output.Table(VersionsOf(detail));
     }
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(AppList answer)
     {
         var table = new TextTable(
             "App",
@@ -102,33 +101,33 @@ internal static class AppsCommand
         {
             EmptyText = "No apps are deployed. To deploy one, run 'waverless deploy FOLDER'.",
         };
-        foreach (var app in answer.List("apps"))
+        foreach (var app in answer.Apps)
         {
             table.Add(
-                new(app.Text("app"), Tone.Strong),
-                app.Text("version") is { } version ? version[..Math.Min(12, version.Length)] : null,
-                app.Text("runtime"),
-                app.Text("functions"),
-                Units.Count(app.Number("invocations")),
-                Phrases.Failures(app.Number("failures")),
-                Units.Duration(app.Number("p99Ms")),
-                Units.Count(app.Number("backlog")),
-                Phrases.Failures(app.Number("deadLetters"))
+                new(app.App, Tone.Strong),
+                app.Version[..Math.Min(12, app.Version.Length)],
+                app.Runtime,
+                $"{app.Functions}",
+                Units.Count(app.Invocations),
+                Phrases.Failures(app.Failures),
+                Units.Duration(app.P99Ms),
+                Units.Count(app.Backlog),
+                Phrases.Failures(app.DeadLetters)
             );
         }
 
         return table;
     }
 
-    private static TextTable VersionsOf(JsonElement app)
+    private static TextTable VersionsOf(AppDetail app)
     {
         var table = new TextTable("Version", "Active", "Deployed");
-        foreach (var version in app.List("versions"))
+        foreach (var version in app.Versions)
         {
             table.Add(
-                version.Text("version"),
-                version.Flag("active") ? new Phrase("active", Tone.Good) : "",
-                Units.Time(version.Time("deployed"))
+                version.Version,
+                version.Active ? new Phrase("active", Tone.Good) : "",
+                Units.Time(version.Deployed)
             );
         }
 

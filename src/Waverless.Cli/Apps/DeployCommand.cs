@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Packages;
 
 namespace Waverless.Cli.Apps;
@@ -43,7 +43,7 @@ internal static class DeployCommand
             {
                 var packages = Read(run, run.Get(paths), run.Get(name));
                 var answer = await SendAsync(run.Node, packages, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
+                run.Output.PrintResponse(answer, TableOf);
             }
         );
     }
@@ -54,7 +54,7 @@ internal static class DeployCommand
     /// <exception cref="ToolException">
     /// The node rejected an app. Its previous version keeps running.
     /// </exception>
-    public static async Task<JsonElement> SendAsync(
+    public static async Task<NodeResponse<UploadResult>> SendAsync(
         NodeClient node,
         List<AppPackage> packages,
         CancellationToken ct
@@ -62,7 +62,7 @@ internal static class DeployCommand
     {
         using var form = FormOf(packages);
         using var sent = await node.SendAsync(HttpMethod.Post, Upload, QueryText.None, form, ct);
-        return await NodeFailures.ReadJsonAsync(sent, node.Url, ct);
+        return new(await NodeFailures.ReadJsonAsync(sent, node.Url, ct));
     }
 
     private static List<AppPackage> Read(CommandRun run, string[] paths, string? name)
@@ -106,12 +106,12 @@ internal static class DeployCommand
         return form;
     }
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(UploadResult answer)
     {
         var table = new TextTable("Deployed", "Version");
-        foreach (var app in answer.List("apps"))
+        foreach (var app in answer.Apps)
         {
-            table.Add(new(app.Text("app"), Tone.Good), app.Text("version"));
+            table.Add(new(app.App, Tone.Good), app.Version);
         }
 
         return table;

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -31,36 +30,30 @@ internal sealed record EventGraph(
     public string Label(string function) =>
         Load.TryGetValue(function, out var load) ? $"{function}  {load}" : function;
 
-    public static EventGraph Read(JsonElement json, string? app)
+    public static EventGraph Read(GraphInfo graph, string? app)
     {
         bool IsWanted(string function) =>
             app is null || function.StartsWith(app + "/", StringComparison.Ordinal);
-        var edges = json.List("edges")
-            .Select(edge => (From(edge), To(edge), $"{edge.Text("kind")} {edge.Text("change")}"))
-            .Concat(json.List("messages").Select(edge => (From(edge), To(edge), "message")))
-            .Where(edge => IsWanted(edge.Item1) || IsWanted(edge.Item2))
+        var edges = graph
+            .Edges.Select(edge => (edge.From, edge.To, $"{edge.Kind} {edge.Change}"))
+            .Concat(graph.Messages.Select(edge => (edge.From, edge.To, "message")))
+            .Where(edge => IsWanted(edge.From) || IsWanted(edge.To))
             .ToList();
-        var functions = json.List("functions")
-            .Select(function => function.ToString())
-            .Where(IsWanted)
-            .Concat(edges.SelectMany(edge => new[] { edge.Item1, edge.Item2 }))
+        var functions = graph
+            .Functions.Where(IsWanted)
+            .Concat(edges.SelectMany(edge => new[] { edge.From, edge.To }))
             .Distinct()
             .Order(StringComparer.Ordinal)
             .ToList();
         return new EventGraph(
             functions,
             [
-                .. from start in json.List("starts")
-                let function = start.Text("function") ?? ""
-                where functions.Contains(function)
-                select (function, $"{start.Text("kind")} {start.Text("on")}".TrimEnd()),
+                .. from start in graph.Starts
+                where functions.Contains(start.Function)
+                select (start.Function, $"{start.Kind} {start.On}".TrimEnd()),
             ],
             edges,
-            [
-                .. json.List("cycles")
-                    .Select(cycle => cycle.EnumerateArray().Select(f => f.ToString()).ToArray())
-                    .Where(cycle => cycle.Any(functions.Contains)),
-            ]
+            [.. graph.Cycles.Where(cycle => cycle.Any(functions.Contains))]
         );
     }
 
@@ -81,8 +74,4 @@ internal sealed record EventGraph(
                 ),
             ],
         };
-
-    private static string From(JsonElement edge) => edge.Text("from") ?? "";
-
-    private static string To(JsonElement edge) => edge.Text("to") ?? "";
 }

@@ -1,6 +1,5 @@
-using System.Text.Json;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -9,7 +8,7 @@ namespace Waverless.Cli.Apps;
 /// </summary>
 internal static class FunctionTable
 {
-    public static TextTable Of(IEnumerable<JsonElement> functions)
+    public static TextTable Of(IEnumerable<FunctionInfo> functions)
     {
         var table = new TextTable(
             "Function",
@@ -26,38 +25,38 @@ internal static class FunctionTable
         };
         foreach (var function in functions)
         {
-            var minute = function.Member("lastMinute") ?? default;
-            var total = function.Member("total") ?? default;
+            var minute = function.LastMinute;
+
             table.Add(
-                new(function.Text("function"), Tone.Strong),
+                new(function.Function, Tone.Strong),
                 string.Join(", ", TriggersOf(function)),
-                Units.Count(minute.Number("invocations")),
-                Phrases.Failures(minute.Number("failures")),
-                Units.Count(minute.Number("coldStarts")),
-                Units.Duration(minute.Number("p50Ms")),
-                Units.Duration(minute.Number("p99Ms")),
-                Units.Count(total.Number("invocations"))
+                Units.Count(minute.Invocations),
+                Phrases.Failures(minute.Failures),
+                Units.Count(minute.ColdStarts),
+                Units.Duration(minute.P50Ms),
+                Units.Duration(minute.P99Ms),
+                Units.Count(function.Total.Invocations)
             );
         }
 
         return table;
     }
 
-    private static IEnumerable<string> TriggersOf(JsonElement function)
+    private static IEnumerable<string> TriggersOf(FunctionInfo function)
     {
-        foreach (var route in function.List("http"))
+        foreach (var route in function.Http)
         {
-            yield return route.Text("method")?.ToUpperInvariant() ?? "HTTP";
+            yield return route.Method.ToUpperInvariant();
         }
 
-        if (function.Flag("rpc"))
+        if (function.Rpc)
         {
             yield return "rpc";
         }
 
-        foreach (var trigger in function.List("triggers"))
+        foreach (var trigger in function.Triggers)
         {
-            yield return $"{trigger.Text("kind")} {trigger.Text("on")}".TrimEnd();
+            yield return $"{trigger.Kind} {trigger.On}".TrimEnd();
         }
     }
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
-using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -10,12 +10,12 @@ namespace Waverless.Cli.Apps;
 internal static class FunctionsCommand
 {
     public static Command Create() =>
-        ListCommand.Create(
+        ListCommand.Create<FunctionList>(
             "functions",
             "Lists functions with their triggers, call rates and latencies",
             "waverless functions --app shop",
             "functions",
-            answer => FunctionTable.Of(answer.List("functions")),
+            answer => FunctionTable.Of(answer.Functions),
             ScopeOptions.App,
             ScopeOptions.Text
         );

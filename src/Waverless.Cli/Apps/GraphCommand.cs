@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -34,23 +35,24 @@ internal static class GraphCommand
             async (run, ct) =>
             {
                 var load = run.Get(live)
-                    ? await run.Node.GetAsync("graph/live", QueryText.None, ct)
-                    : default;
-                if (run.Output.IsJson && run.Get(live))
+                    ? await run.Node.GetAsync<GraphLive>("graph/live", QueryText.None, ct)
+                    : null;
+                if (run.Output.IsJson && load is not null)
                 {
-                    run.Output.Json(load);
+                    run.Output.Json(load.Json);
                     return;
                 }
 
-                var answer = await run.Node.GetAsync("graph", QueryText.None, ct);
+                var answer = await run.Node.GetAsync<GraphInfo>("graph", QueryText.None, ct);
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(answer);
+                    run.Output.Json(answer.Json);
                     return;
                 }
 
                 var app = run.Get(ScopeOptions.App);
-                var graph = EventGraph.Read(answer, app).With(GraphLoad.Read(load));
+                var graph = EventGraph.Read(answer.Value, app);
+                graph = load is null ? graph : graph.With(GraphLoad.Read(load.Value));
                 var text = run.Get(format) switch
                 {
                     "dot" => GraphText.ToDot(graph),

@@ -1,6 +1,5 @@
-using System.Text.Json;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -14,30 +13,23 @@ internal sealed record GraphLoad(
     IReadOnlyDictionary<(string From, string To), string> Edges
 )
 {
-    /// <summary>
-    /// Creates the labels from a node's JSON response. The result is empty if there is no response.
-    /// </summary>
-    public static GraphLoad Read(JsonElement json) =>
+    /// <summary>Creates the labels from a node's response.</summary>
+    public static GraphLoad Read(GraphLive load) =>
         new(
-            json.List("functions")
-                .ToDictionary(function => function.Text("function") ?? "", FormatFunction),
-            json.List("edges")
-                .ToDictionary(
-                    edge => (edge.Text("from") ?? "", edge.Text("to") ?? ""),
-                    edge => FormatEdge(edge)
-                )
+            load.Functions.ToDictionary(function => function.Function, FormatFunction),
+            load.Edges.ToDictionary(edge => (edge.From, edge.To), edge => FormatEdge(edge))
         );
 
-    private static string FormatFunction(JsonElement function) =>
-        $"{Units.Count(function.Number("ratePerSecond"))}/s"
-        + (function.Number("p99Ms") is { } p99 ? $", p99 {Units.Duration(p99)}" : "")
-        + (function.Number("failures") is > 0 and var failed ? $", {failed} failed" : "");
+    private static string FormatFunction(FunctionLoadInfo function) =>
+        $"{Units.Count(function.RatePerSecond)}/s"
+        + (function.P99Ms is { } p99 ? $", p99 {Units.Duration(p99)}" : "")
+        + (function.Failures is > 0 and var failed ? $", {failed} failed" : "");
 
-    private static string FormatEdge(JsonElement edge) =>
-        $"{Units.Count(edge.Number("ratePerSecond"))}/s"
+    private static string FormatEdge(EdgeLoadInfo edge) =>
+        $"{Units.Count(edge.RatePerSecond)}/s"
         + (
-            edge.Number("backlog") is > 0 and var waiting
-                ? $", {waiting} waiting, {Units.Duration(edge.Number("lagMs"))} behind"
+            edge.Backlog is > 0 and var waiting
+                ? $", {waiting} waiting, {Units.Duration(edge.LagMs)} behind"
                 : ""
         );
 }

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
 using System.Text;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -68,7 +68,7 @@ internal static class InvokeCommand
                 );
         }
 
-        var answer = await run.Node.PostAsync(
+        var answer = await run.Node.PostAsync<InvokeResult>(
             $"functions/{Uri.EscapeDataString(app)}/{Uri.EscapeDataString(function)}/invoke",
             QueryText.Of(("partition", run.Get(Partition))),
             body,
@@ -79,29 +79,27 @@ internal static class InvokeCommand
 
     private static async Task<ExitCode> PrintAsync(
         CommandRun run,
-        JsonElement answer,
+        NodeResponse<InvokeResult> answer,
         CancellationToken ct
     )
     {
-        var isCompleted = answer.Text("outcome") == "completed";
+        var isCompleted = answer.Value.Outcome == "completed";
         if (run.Output.IsJson)
         {
-            run.Output.Json(answer);
+            run.Output.Json(answer.Json);
         }
         else if (!isCompleted)
         {
             throw new ToolException(
                 ExitCode.Failed,
                 "function_failed",
-                $"{run.Get(Function)} ended with status {answer.Text("outcome")}: {answer.Text("error")}",
-                $"For details, run: waverless trace {answer.Text("trace")}"
+                $"{run.Get(Function)} ended with status {answer.Value.Outcome}: {answer.Value.Error}",
+                $"For details, run: waverless trace {answer.Value.Trace}"
             );
         }
         else
         {
-            var bytes =
-                answer.Member("bodyBase64")?.GetBytesFromBase64()
-                ?? Encoding.UTF8.GetBytes(answer.Text("body") ?? "");
+            var bytes = answer.Value.BodyBase64 ?? Encoding.UTF8.GetBytes(answer.Value.Body ?? "");
             using var content = new ByteArrayContent(bytes);
             await run.Output.CopyAsync(content, ct);
         }

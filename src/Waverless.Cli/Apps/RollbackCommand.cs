@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Apps;
 
@@ -28,7 +29,7 @@ internal static class RollbackCommand
         }.WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.PostAsync(
+                var answer = await run.Node.PostAsync<DeploymentInfo>(
                     $"apps/{Uri.EscapeDataString(run.Get(app))}/rollback",
                     QueryText.Of(("version", run.Get(version))),
                     null,
@@ -36,7 +37,7 @@ internal static class RollbackCommand
                 );
                 run.Output.PrintResponse(
                     answer,
-                    $"{answer.Text("app")} runs version {answer.Text("version")} again"
+                    $"{answer.Value.App} runs version {answer.Value.Version} again"
                 );
             }
         );

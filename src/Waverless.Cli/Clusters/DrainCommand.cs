@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Clusters;
 
@@ -27,10 +28,15 @@ internal static class DrainCommand
                 var leaving = run.GetOptional(node);
                 run.Output.Note($"Draining node {leaving?.ToString() ?? run.Url.Authority} ...");
                 var query = QueryText.Of(("node", leaving));
-                var answer = await run.Node.PostAsync("cluster/leave", query, null, ct);
+                var answer = await run.Node.PostAsync<LeaveResult>(
+                    "cluster/leave",
+                    query,
+                    null,
+                    ct
+                );
                 run.Output.PrintResponse(
                     answer,
-                    $"Node {answer.Text("node")} has {answer.Text("state")} the cluster and can be stopped."
+                    $"Node {answer.Value.Node} has {answer.Value.State} the cluster and can be stopped."
                 );
             }
         );

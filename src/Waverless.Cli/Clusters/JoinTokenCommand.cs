@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Clusters;
 
@@ -26,14 +27,24 @@ internal static class JoinTokenCommand
             async (run, ct) =>
             {
                 var query = QueryText.Of(("lifetime", run.Get(lifetime)));
-                var answer = await run.Node.PostAsync("cluster/tokens", query, null, ct);
+                var (token, json) = await run.Node.PostAsync<JoinTokenInfo>(
+                    "cluster/tokens",
+                    query,
+                    null,
+                    ct
+                );
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(answer);
+                    run.Output.Json(json);
                     return;
                 }
 
-                run.Output.Members(answer, "token", "address", "node", "expires");
+                run.Output.Members(
+                    ("token", token.Token),
+                    ("address", token.Address),
+                    ("node", token.Node),
+                    ("expires", token.Expires)
+                );
                 run.Output.Note(
                     "In the configuration of the new host, set Waverless:Join:Address and "
                         + "Waverless:Join:Token to these values, and Waverless:Join:Node:Addr to its address."

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
+using System.Globalization;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Clusters;
 
@@ -19,12 +20,16 @@ internal static class MembersCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync("cluster/members", QueryText.None, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
+                var answer = await run.Node.GetAsync<MembersInfo>(
+                    "cluster/members",
+                    QueryText.None,
+                    ct
+                );
+                run.Output.PrintResponse(answer, TableOf);
             }
         );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(MembersInfo answer)
     {
         var table = new TextTable(
             ">Node",
@@ -36,17 +41,17 @@ internal static class MembersCommand
             ">Shards",
             "Takes work"
         );
-        foreach (var member in answer.List("members"))
+        foreach (var member in answer.Members)
         {
             table.Add(
-                new(member.Text("node"), Tone.Strong),
-                Phrases.State(member.Text("state")),
-                Units.Time(member.Time("since")),
-                member.Text("address"),
-                string.Join(",", member.List("tags").Select(tag => tag.ToString())),
-                member.Text("weight"),
-                Units.Count(member.Number("shards")),
-                member.Flag("takesWork") ? "yes" : "no"
+                new($"{member.Node}", Tone.Strong),
+                Phrases.State(member.State),
+                Units.Time(member.Since),
+                member.Address,
+                string.Join(",", member.Tags),
+                member.Weight.ToString(CultureInfo.InvariantCulture),
+                Units.Count(member.Shards),
+                member.TakesWork ? "yes" : "no"
             );
         }
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Clusters;
 
@@ -17,12 +17,12 @@ internal static class NodesCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync("nodes", QueryText.None, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
+                var answer = await run.Node.GetAsync<NodesInfo>("nodes", QueryText.None, ct);
+                run.Output.PrintResponse(answer, list => TableOf(list.Nodes));
             }
         );
 
-    public static TextTable TableOf(JsonElement answer)
+    public static TextTable TableOf(NodeInfo[] nodes)
     {
         var table = new TextTable(
             ">Node",
@@ -36,20 +36,19 @@ internal static class NodesCommand
             ">Warm",
             "HTTP"
         );
-        foreach (var node in answer.List("nodes"))
+        foreach (var node in nodes)
         {
-            var load = node.Member("load") ?? default;
             table.Add(
-                new(node.Text("node"), Tone.Strong),
-                Phrases.State(node.Text("state")),
-                string.Join(",", node.List("roles").Select(role => role.ToString())),
-                node.Text("version"),
-                Units.Percent(node.Number("cpu")),
-                Units.Bytes(node.Number("memoryBytes")),
-                load.Text("active"),
-                load.Text("queued"),
-                node.Text("warmInstances"),
-                node.Text("http")
+                new($"{node.Node}", Tone.Strong),
+                Phrases.State(node.State),
+                string.Join(",", node.Roles),
+                node.Version,
+                Units.Percent(node.Cpu),
+                Units.Bytes(node.MemoryBytes),
+                $"{node.Load?.Active}",
+                $"{node.Load?.Queued}",
+                $"{node.WarmInstances}",
+                node.Http
             );
         }
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Clusters;
 
@@ -21,27 +21,26 @@ internal static class PlacementCommand
             async (run, ct) =>
             {
                 var query = QueryText.Of(("app", run.Get(ScopeOptions.App)));
-                var answer = await run.Node.GetAsync("cluster/placement", query, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
-                if (answer.Number("due") is > 0 and var due)
+                var answer = await run.Node.GetAsync<PlacementInfo>("cluster/placement", query, ct);
+                run.Output.PrintResponse(answer, TableOf);
+                if (answer.Value.Due is > 0 and var due)
                 {
                     run.Output.Note($"{due} shards are still being moved.");
                 }
             }
         );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(PlacementInfo answer)
     {
         var table = new TextTable(">Node", ">Shards", "Partitions");
-        foreach (var node in answer.List("nodes"))
+        foreach (var node in answer.Nodes)
         {
             table.Add(
-                new(node.Text("node"), Tone.Strong),
-                Units.Count(node.Number("shards")),
+                new($"{node.Node}", Tone.Strong),
+                Units.Count(node.Shards),
                 string.Join(
                     ", ",
-                    node.List("partitions")
-                        .GroupBy(one => one.Text("app"), one => one.Text("partition"))
+                    node.Partitions.GroupBy(one => one.App, one => one.Partition)
                         .Select(app => $"{app.Key} {string.Join(' ', app)}")
                 )
             );

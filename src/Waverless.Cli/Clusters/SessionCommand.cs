@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Clusters;
 
@@ -18,14 +19,24 @@ internal static class SessionCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync("session", QueryText.None, ct);
+                var (session, json) = await run.Node.GetAsync<SessionInfo>(
+                    "session",
+                    QueryText.None,
+                    ct
+                );
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(answer);
+                    run.Output.Json(json);
                     return;
                 }
 
-                run.Output.Members(answer, "name", "role", "node", "version", "clustered");
+                run.Output.Members(
+                    ("name", session.Name),
+                    ("role", session.Role),
+                    ("node", session.Node),
+                    ("version", session.Version),
+                    ("clustered", session.Clustered)
+                );
             }
         );
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Commands;
 
@@ -21,18 +21,18 @@ internal static class CountCommand
                     ("app", run.Get(ScopeOptions.App)),
                     ("function", run.Get(ScopeOptions.Function))
                 );
-                var answer = await run.Node.GetAsync($"counts/{list}", query, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
+                var answer = await run.Node.GetAsync<CountsInfo>($"counts/{list}", query, ct);
+                run.Output.PrintResponse(answer, TableOf);
             }
         );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(CountsInfo answer)
     {
-        var isPartial = !answer.Flag("complete") || answer.TryGetProperty("silent", out _);
+        var isPartial = !answer.Complete || answer.Silent is not null;
         var table = new TextTable("State", isPartial ? "At least" : "Count");
-        foreach (var state in answer.GetProperty("states").EnumerateObject())
+        foreach (var state in answer.States)
         {
-            table.Add(state.Name, state.Value.GetInt64().ToString(CultureInfo.InvariantCulture));
+            table.Add(state.Key, state.Value.ToString(CultureInfo.InvariantCulture));
         }
 
         return table;

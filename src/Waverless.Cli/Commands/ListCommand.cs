@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Commands;
 
@@ -17,14 +17,15 @@ internal static class ListCommand
     /// <param name="filters">
     /// Filter options. Their names equal the query parameters of the API.
     /// </param>
-    public static ToolCommand Create(
+    public static ToolCommand Create<T>(
         string name,
         string description,
         string example,
         string path,
-        Func<JsonElement, TextTable> table,
+        Func<T, TextTable> table,
         params Option<string?>[] filters
     )
+        where T : IPage
     {
         var command = new ToolCommand(name, description, example);
         foreach (var filter in filters)
@@ -44,9 +45,9 @@ internal static class ListCommand
                     ("limit", run.Get(PageOptions.Limit)),
                     ("after", run.Get(PageOptions.After)),
                 ]);
-                var answer = await run.Node.GetAsync(path, query, ct);
-                run.Output.PrintResponse(answer, () => table(answer));
-                run.NoteNext(answer);
+                var answer = await run.Node.GetAsync<T>(path, query, ct);
+                run.Output.PrintResponse(answer, table);
+                run.NoteNext(answer.Value);
             }
         );
     }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Commands;
 
@@ -18,9 +18,9 @@ internal static class PageOptions
         };
 
     /// <summary>Prints how to get the next page, if there is one.</summary>
-    public static void NoteNext(this CommandRun run, JsonElement answer)
+    public static void NoteNext(this CommandRun run, IPage page)
     {
-        if (Nodes.JsonMembers.Text(answer, "next") is { } next)
+        if (page.Next is { } next)
         {
             run.Output.Note($"There are more items. Continue with: --after '{next}'");
         }

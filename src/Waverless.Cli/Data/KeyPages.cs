@@ -1,8 +1,7 @@
-using System.Buffers;
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Data;
 
@@ -16,11 +15,14 @@ internal static class KeyPages
 
     public static Option<int?> Limit { get; } = PageOptions.CreateLimit(LimitMax);
 
-    public static async Task<JsonElement> ReadAsync(CommandRun run, CancellationToken ct)
+    public static async Task<NodeResponse<KvEntryList>> ReadAsync(
+        CommandRun run,
+        CancellationToken ct
+    )
     {
         var after = run.Get(PageOptions.After);
         var missing = run.Get(Limit);
-        var pages = new List<JsonElement>();
+        var pages = new List<NodeResponse<KvEntryList>>();
         do
         {
             var query = QueryText.Of(
@@ -29,38 +31,14 @@ internal static class KeyPages
                 ("limit", missing is { } count ? Math.Min(count, PageMax) : null),
                 ("after", after)
             );
-            var page = await run.Node.GetAsync(KvArguments.PathOf(run), query, ct);
+            var page = await run.Node.GetAsync<KvEntryList>(KvArguments.PathOf(run), query, ct);
             pages.Add(page);
-            after = page.Text("next");
-            missing -= page.List("entries").Count();
+            after = page.Value.Next;
+            missing -= page.Value.Entries.Length;
         } while (after is not null && missing > 0);
 
-        return pages is [var only] ? only : Join(pages);
-    }
-
-    /// <summary>Combines several pages into one response.</summary>
-    private static JsonElement Join(List<JsonElement> pages)
-    {
-        var text = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(text))
-        {
-            json.WriteStartObject();
-            json.WriteStartArray("entries");
-            foreach (var entry in pages.SelectMany(page => page.List("entries")))
-            {
-                entry.WriteTo(json);
-            }
-
-            json.WriteEndArray();
-            if (pages[^1].Text("next") is { } next)
-            {
-                json.WriteString("next", next);
-            }
-
-            json.WriteEndObject();
-        }
-
-        using var joined = JsonDocument.Parse(text.WrittenMemory);
-        return joined.RootElement.Clone();
+        return pages is [var only]
+            ? only
+            : new("entries", pages.SelectMany(page => page.JsonOf("entries")), after);
     }
 }

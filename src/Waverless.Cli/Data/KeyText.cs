@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Waverless.Cli.Nodes;
-
 namespace Waverless.Cli.Data;
 
 /// <summary>
@@ -12,6 +9,9 @@ internal static class KeyText
     public const string Base64 = "base64:";
 
     /// <summary>Returns the key of an entry in a response. Null if the entry has none.</summary>
-    public static string? Of(JsonElement json) =>
-        json.Text("key") ?? (json.Text("keyBase64") is { } bytes ? Base64 + bytes : null);
+    public static string? Of(string? key, string? base64) =>
+        key ?? (base64 is null ? null : Base64 + base64);
+
+    public static string? Of(string? key, byte[]? binary) =>
+        Of(key, binary is null ? null : Convert.ToBase64String(binary));
 }

@@ -5,6 +5,7 @@ using System.Text.Unicode;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Data;
 
@@ -22,8 +23,8 @@ internal static class KvReads
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.GetAsync("kv", QueryText.None, ct);
-                run.Output.PrintResponse(answer, () => KvTables.OfApps(answer));
+                var answer = await run.Node.GetAsync<KvAppList>("kv", QueryText.None, ct);
+                run.Output.PrintResponse(answer, KvTables.OfApps);
             }
         );
 
@@ -43,8 +44,8 @@ internal static class KvReads
             async (run, ct) =>
             {
                 var answer = await KeyPages.ReadAsync(run, ct);
-                run.Output.PrintResponse(answer, () => KvTables.OfEntries(answer));
-                run.NoteNext(answer);
+                run.Output.PrintResponse(answer, KvTables.OfEntries);
+                run.NoteNext(answer.Value);
             }
         );
 
@@ -127,13 +128,13 @@ internal static class KvReads
                     ("limit", run.Get(PageOptions.Limit)),
                     ("after", run.Get(PageOptions.After))
                 );
-                var answer = await run.Node.GetAsync(
+                var answer = await run.Node.GetAsync<KvChangeList>(
                     KvArguments.PathOf(run, "/history"),
                     query,
                     ct
                 );
-                run.Output.PrintResponse(answer, () => KvTables.OfChanges(answer));
-                run.NoteNext(answer);
+                run.Output.PrintResponse(answer, KvTables.OfChanges);
+                run.NoteNext(answer.Value);
             }
         );
 
@@ -183,21 +184,22 @@ internal static class KvReads
     private static string? HeaderOf(HttpResponseMessage answer, string header) =>
         answer.Headers.TryGetValues(header, out var values) ? values.First() : null;
 
-    private static void Print(CommandOutput output, JsonElement change)
+    private static void Print(CommandOutput output, JsonElement json)
     {
         if (output.IsJson)
         {
-            output.JsonLine(change);
+            output.JsonLine(json);
             return;
         }
 
-        var op = change.Text("op");
+        var change = new NodeResponse<KvEvent>(json).Value;
+        var op = change.Op;
         output.Line(
-            new($"{change.Text("revision")} ", Tone.Quiet),
+            new($"{change.Revision} ", Tone.Quiet),
             new($"{op, -6} ", op == "set" ? Tone.Good : Tone.Warning),
-            new(KeyText.Of(change), Tone.Strong),
+            new(KeyText.Of(change.Key, change.KeyBase64), Tone.Strong),
             "  ",
-            change.Text("preview")
+            change.Preview
         );
     }
 }

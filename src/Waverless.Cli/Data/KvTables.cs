@@ -1,69 +1,67 @@
-using System.Text.Json;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Data;
 
 /// <summary>Creates the tables of the <c>kv</c> commands.</summary>
 internal static class KvTables
 {
-    public static TextTable OfApps(JsonElement answer)
+    public static TextTable OfApps(KvAppList answer)
     {
         var table = new TextTable("App", ">Partitions", ">Keys", ">Size")
         {
             EmptyText = "No apps.",
         };
-        foreach (var app in answer.List("apps"))
+        foreach (var app in answer.Apps)
         {
             table.Add(
-                new(app.Text("app"), Tone.Strong),
-                app.Text("partitions"),
-                Units.Count(app.Number("keys")),
-                Units.Bytes(app.Number("bytes"))
+                new(app.App, Tone.Strong),
+                $"{app.Partitions}",
+                Units.Count(app.Keys),
+                Units.Bytes(app.Bytes)
             );
         }
 
         return table;
     }
 
-    public static TextTable OfEntries(JsonElement answer)
+    public static TextTable OfEntries(KvEntryList answer)
     {
         var table = new TextTable("Key", ">Size", ">Revision", "Expires", "Value")
         {
             EmptyText = "No keys.",
         };
-        foreach (var entry in answer.List("entries"))
+        foreach (var entry in answer.Entries)
         {
             table.Add(
-                new(KeyText.Of(entry), Tone.Strong),
-                Units.Bytes(entry.Number("bytes")),
-                entry.Text("revision"),
-                Units.Time(entry.Time("expires")),
-                entry.Flag("blob")
-                    ? new Phrase(entry.Text("contentType") ?? "blob", Tone.Quiet)
-                    : entry.Text("preview")
+                new(KeyText.Of(entry.Key, entry.KeyBase64), Tone.Strong),
+                Units.Bytes(entry.Bytes),
+                $"{entry.Revision}",
+                Units.Time(entry.Expires),
+                entry.Blob == true
+                    ? new Phrase(entry.ContentType ?? "blob", Tone.Quiet)
+                    : entry.Preview
             );
         }
 
         return table;
     }
 
-    public static TextTable OfChanges(JsonElement answer)
+    public static TextTable OfChanges(KvChangeList answer)
     {
         var table = new TextTable(">Revision", "Time", "Change", ">Size", "By", "Started")
         {
             EmptyText = "The change log contains no changes to this key.",
         };
-        foreach (var change in answer.List("changes"))
+        foreach (var change in answer.Changes)
         {
-            var by = change.Member("by") ?? default;
             table.Add(
-                change.Text("revision"),
-                Units.Time(change.Time("time")),
-                change.Text("op"),
-                Units.Bytes(change.Number("bytes")),
-                by.Text("function") ?? by.Text("trace"),
-                string.Join(", ", change.List("setOff").Select(function => function.ToString()))
+                $"{change.Revision}",
+                Units.Time(change.Time),
+                change.Op,
+                Units.Bytes(change.Bytes),
+                change.By?.Function,
+                string.Join(", ", change.SetOff)
             );
         }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Data;
 
@@ -122,13 +123,13 @@ internal static class KvWrites
         CancellationToken ct
     )
     {
-        var answer = await run.Node.SendJsonAsync(
+        var answer = await run.Node.SendJsonAsync<WriteResult>(
             method,
             KvArguments.PathOf(run, path),
             query,
             body,
             ct
         );
-        run.Output.PrintResponse(answer, $"revision {answer.Text("revision")}");
+        run.Output.PrintResponse(answer, $"revision {answer.Value.Revision}");
     }
 }

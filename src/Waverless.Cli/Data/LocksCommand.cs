@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Data;
 
@@ -12,7 +11,7 @@ namespace Waverless.Cli.Data;
 internal static class LocksCommand
 {
     public static Command Create() =>
-        ListCommand.Create(
+        ListCommand.Create<LockList>(
             "locks",
             "Lists held locks and the number of calls waiting for each",
             "waverless locks --app shop",
@@ -22,22 +21,22 @@ internal static class LocksCommand
             ScopeOptions.Node
         );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(LockList answer)
     {
         var table = new TextTable("App", "Key", "Mode", ">Holders", ">Waiting", "Expires", ">Node")
         {
             EmptyText = "No locks are held.",
         };
-        foreach (var held in answer.List("locks"))
+        foreach (var held in answer.Locks)
         {
             table.Add(
-                held.Text("app"),
-                new(KeyText.Of(held), Tone.Strong),
-                held.Text("mode"),
-                held.Text("holders"),
-                new(held.Text("waiting"), held.Number("waiting") > 0 ? Tone.Warning : Tone.Plain),
-                Units.Time(held.Time("expires")),
-                held.Text("node")
+                held.App,
+                new(KeyText.Of(held.Key, held.KeyBase64), Tone.Strong),
+                held.Mode,
+                $"{held.Holders}",
+                new($"{held.Waiting}", held.Waiting > 0 ? Tone.Warning : Tone.Plain),
+                Units.Time(held.Expires),
+                $"{held.Node}"
             );
         }
 

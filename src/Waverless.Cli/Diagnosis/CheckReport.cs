@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
 
 namespace Waverless.Cli.Diagnosis;
@@ -13,62 +14,39 @@ internal static class CheckReport
 
     private const string Ok = "ok";
 
-    public static JsonElement Of(IEnumerable<Finding> here, JsonElement? nodes)
+    private static readonly Finding Unresponsive = new(
+        "answers",
+        FindingStatus.Problem,
+        "The node is not responding."
+    )
     {
-        using var bytes = new MemoryStream();
-        using (var json = new Utf8JsonWriter(bytes))
-        {
-            json.WriteStartObject();
-            json.WriteStartArray("checks");
-            foreach (var finding in here)
-            {
-                json.WriteStartObject();
-                finding.Write(json);
-                json.WriteEndObject();
-            }
+        Impact = "Its data is unavailable, and its waiting events are not processed.",
+        Fix = "Start the node, or check its log and the network between the nodes.",
+    };
 
-            foreach (var check in nodes?.List("checks") ?? [])
-            {
-                check.WriteTo(json);
-            }
+    public static NodeResponse<CheckList> Of(
+        IEnumerable<Finding> here,
+        NodeResponse<CheckList>? nodes
+    )
+    {
+        static JsonElement JsonOf(Finding finding, uint? node) =>
+            JsonElement.Parse(ApiJson.Write(finding.ToCheck() with { Node = node }).Span);
 
-            foreach (var node in nodes?.List("silent") ?? [])
-            {
-                WriteUnresponsive(json, node);
-            }
-
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-
-        using var read = JsonDocument.Parse(bytes.ToArray());
-        return read.RootElement.Clone();
+        var own = here.Select(finding => JsonOf(finding, null));
+        var silent = nodes?.Value.Silent?.Select(node => JsonOf(Unresponsive, node));
+        return new("checks", [.. own, .. nodes?.JsonOf("checks") ?? [], .. silent ?? []]);
     }
 
-    /// <summary>Adds a failed check for a node that does not respond.</summary>
-    private static void WriteUnresponsive(Utf8JsonWriter json, JsonElement node)
-    {
-        json.WriteStartObject();
-        json.WritePropertyName("node");
-        node.WriteTo(json);
-        new Finding("answers", FindingStatus.Problem, "The node is not responding.")
-        {
-            Impact = "Its data is unavailable, and its waiting events are not processed.",
-            Fix = "Start the node, or check its log and the network between the nodes.",
-        }.Write(json);
-        json.WriteEndObject();
-    }
-
-    public static TextTable TableOf(JsonElement report)
+    public static TextTable TableOf(CheckList report)
     {
         var table = new TextTable("Where", "Check", "Status", "Found");
-        foreach (var check in report.List("checks"))
+        foreach (var check in report.Checks)
         {
             table.Add(
                 WhereOf(check),
-                new(check.Text("name"), Tone.Strong),
-                Phrases.State(check.Text("status")),
-                check.Text("found")
+                new(check.Name, Tone.Strong),
+                Phrases.State(check.Status),
+                check.Found
             );
         }
 
@@ -78,22 +56,22 @@ internal static class CheckReport
     /// <summary>
     /// Prints the consequences and the suggested fix of each check that is not OK.
     /// </summary>
-    public static void Explain(CommandOutput output, JsonElement report)
+    public static void Explain(CommandOutput output, CheckList report)
     {
-        foreach (var check in report.List("checks").Where(check => check.Text("status") != Ok))
+        foreach (var check in report.Checks.Where(check => check.Status != Ok))
         {
-            if (check.Text("means") is { } means)
+            if (check.Means is { } means)
             {
                 output.Line(
-                    Phrases.State(check.Text("status")),
-                    new($" {WhereOf(check)} {check.Text("name")}: ", Tone.Strong),
+                    Phrases.State(check.Status),
+                    new($" {WhereOf(check)} {check.Name}: ", Tone.Strong),
                     means,
-                    check.Text("fix") is { } fix ? $" {fix}" : ""
+                    check.Fix is { } fix ? $" {fix}" : ""
                 );
             }
         }
     }
 
-    private static string WhereOf(JsonElement check) =>
-        check.Text("node") is { } node ? $"node {node}" : "here";
+    private static string WhereOf(CheckInfo check) =>
+        check.Node is { } node ? $"node {node}" : "here";
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
 
 namespace Waverless.Cli.Diagnosis;
@@ -47,14 +47,14 @@ internal static class DoctorCommand
     {
         var folder = run.Terminal.PathOf(run.Get(Data) ?? ".");
         var here = LocalChecks.Find(run.Terminal, folder).ToList();
-        var (isThere, nodes) = (false, default(JsonElement?));
+        var (isThere, nodes) = (false, default(NodeResponse<CheckList>?));
         try
         {
             here.Add(await run.WithinAsync(CheckTimeout, end => CompareClockAsync(run, end), ct));
             isThere = true;
             nodes = await run.WithinAsync(
                 CheckTimeout,
-                end => run.Node.GetAsync("doctor", QueryText.None, end),
+                end => run.Node.GetAsync<CheckList>("doctor", QueryText.None, end),
                 ct
             );
         }
@@ -71,7 +71,7 @@ internal static class DoctorCommand
         {
             // The node runs on this machine, so it performs some of the same checks as this tool. For
             // those checks, show only the node's findings.
-            var names = told.List("checks").Select(check => check.Text("name")).ToHashSet();
+            var names = told.Value.Checks.Select(check => check.Name).ToHashSet();
             here.RemoveAll(finding => names.Contains(finding.Name));
         }
 
@@ -79,25 +79,25 @@ internal static class DoctorCommand
         if (run.Get(Bundle) is { } file)
         {
             var path = run.Terminal.PathOf(file);
-            await SupportBundle.WriteAsync(path, report, isThere ? run : null, ct);
+            await SupportBundle.WriteAsync(path, report.Json, isThere ? run : null, ct);
             run.Output.Note($"Wrote {path}. Check its contents before you share it.");
         }
 
-        run.Output.PrintResponse(report, () => CheckReport.TableOf(report));
+        run.Output.PrintResponse(report, CheckReport.TableOf);
         if (!run.Output.IsJson)
         {
-            CheckReport.Explain(run.Output, report);
+            CheckReport.Explain(run.Output, report.Value);
         }
 
-        return report.List("checks").Any(check => check.Text("status") == CheckReport.Problem)
+        return report.Value.Checks.Any(check => check.Status == CheckReport.Problem)
             ? ExitCode.Failed
             : ExitCode.Ok;
     }
 
     private static async Task<Finding> CompareClockAsync(CommandRun run, CancellationToken ct)
     {
-        var overview = await run.Node.GetAsync("overview", QueryText.None, ct);
-        var ahead = overview.Time("time") - run.Terminal.Time.GetUtcNow() ?? default;
+        var overview = await run.Node.GetAsync<OverviewInfo>("overview", QueryText.None, ct);
+        var ahead = overview.Value.Time.Time - run.Terminal.Time.GetUtcNow() ?? default;
         var found =
             $"differs from the node's clock by {Units.Duration(ahead.Duration().TotalMilliseconds)}";
         return ahead.Duration() < ClockDifferenceMax

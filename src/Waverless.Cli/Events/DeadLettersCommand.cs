@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Data;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Events;
 
@@ -23,13 +23,15 @@ internal static class DeadLettersCommand
         {
             CreateList(),
             CreateShow(),
-            CreateChange(
+            CreateChange<ReplayedCount>(
                 "replay",
+                count => $"{count.Replayed} replayed",
                 "Replays one dead letter, or all that match the options",
                 "waverless deadletters replay --app shop --error timed_out"
             ),
-            CreateChange(
+            CreateChange<DroppedCount>(
                 "drop",
+                count => $"{count.Dropped} dropped",
                 "Permanently deletes one dead letter, or all that match the options",
                 "waverless deadletters drop --app shop --older-than 7d"
             ),
@@ -52,9 +54,9 @@ internal static class DeadLettersCommand
             {
                 var limit = run.Get(PageOptions.Limit);
                 var query = DeadLetterFilter.Read(run, limit, run.Get(PageOptions.After));
-                var answer = await run.Node.GetAsync(Path, query, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
-                run.NoteNext(answer);
+                var answer = await run.Node.GetAsync<DeadLetterList>(Path, query, ct);
+                run.Output.PrintResponse(answer, TableOf);
+                run.NoteNext(answer.Value);
             }
         );
     }
@@ -73,19 +75,24 @@ internal static class DeadLettersCommand
             async (run, ct) =>
             {
                 var path = $"{Path}/{Uri.EscapeDataString(run.Get(id))}";
-                var letter = await run.Node.GetAsync(path, QueryText.None, ct);
+                var letter = await run.Node.GetAsync<DeadLetterDetail>(path, QueryText.None, ct);
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(letter);
+                    run.Output.Json(letter.Json);
                     return;
                 }
 
-                Show(run.Output, letter);
+                Show(run.Output, letter.Value);
             }
         );
     }
 
-    private static ToolCommand CreateChange(string verb, string description, string example)
+    private static ToolCommand CreateChange<T>(
+        string verb,
+        Func<T, string> textOf,
+        string description,
+        string example
+    )
     {
         var id = new Argument<string?>("id")
         {
@@ -97,83 +104,86 @@ internal static class DeadLettersCommand
         return command.WithAction(
             async (run, ct) =>
             {
-                var query = DeadLetterFilter.Read(run);
-                var answer = run.GetOptional(id) is { } one
-                    ? await ChangeOneAsync(run.Node, verb, one, ct)
-                    : await run.Node.PostAsync($"{Path}/{verb}", query, null, ct);
-                var done = verb == "replay" ? "replayed" : "dropped";
-                run.Output.PrintResponse(answer, $"{answer.Text(done)} {done}");
+                var filter = DeadLetterFilter.Read(run);
+                var (method, path, query) = run.GetOptional(id) switch
+                {
+                    null => (HttpMethod.Post, verb, filter),
+                    var one when verb == "drop" => (
+                        HttpMethod.Delete,
+                        Uri.EscapeDataString(one),
+                        QueryText.None
+                    ),
+                    var one => (
+                        HttpMethod.Post,
+                        $"{Uri.EscapeDataString(one)}/{verb}",
+                        QueryText.None
+                    ),
+                };
+                var response = await run.Node.SendJsonAsync<T>(
+                    method,
+                    $"{Path}/{path}",
+                    query,
+                    null,
+                    ct
+                );
+                run.Output.PrintResponse(response, textOf(response.Value));
             }
         );
     }
 
-    private static Task<JsonElement> ChangeOneAsync(
-        NodeClient node,
-        string verb,
-        string id,
-        CancellationToken ct
-    )
-    {
-        var path = $"{Path}/{Uri.EscapeDataString(id)}";
-        return verb == "replay"
-            ? node.PostAsync(path + "/replay", QueryText.None, null, ct)
-            : node.SendJsonAsync(HttpMethod.Delete, path, QueryText.None, null, ct);
-    }
-
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(DeadLetterList answer)
     {
         var table = new TextTable("Id", "Function", "Key", "Error", ">Attempts", "Failed", "Reason")
         {
             EmptyText = "No dead letters.",
         };
-        foreach (var letter in answer.List("deadLetters"))
+        foreach (var letter in answer.DeadLetters)
         {
             table.Add(
-                letter.Text("id"),
-                letter.Text("function"),
-                KeyText.Of(letter),
-                new(letter.Text("error"), letter.Flag("parked") ? Tone.Warning : Tone.Bad),
-                letter.Text("attempts"),
-                Units.Time(letter.Time("failedAt")),
-                letter.Text("reason")
+                letter.Id,
+                letter.Function,
+                KeyText.Of(letter.Key, letter.KeyBase64),
+                new(letter.Error, letter.Parked ? Tone.Warning : Tone.Bad),
+                $"{letter.Attempts}",
+                Units.Time(letter.FailedAt),
+                letter.Reason
             );
         }
 
         return table;
     }
 
-    private static void Show(CommandOutput output, JsonElement letter)
+    private static void Show(CommandOutput output, DeadLetterDetail letter)
     {
         output.Members(
-            letter,
-            "id",
-            "function",
-            "event",
-            "kind",
-            "key",
-            "keyBase64",
-            "parked",
-            "attempts",
-            "createdAt",
-            "failedAt",
-            "payload",
-            "payloadBase64"
+            ("id", letter.Id),
+            ("function", letter.Function),
+            ("event", letter.Event),
+            ("kind", letter.Kind),
+            ("key", letter.Key),
+            ("key base64", letter.KeyBase64),
+            ("parked", letter.Parked),
+            ("attempts", letter.Attempts),
+            ("created at", letter.CreatedAt),
+            ("failed at", letter.FailedAt),
+            ("payload", letter.Payload),
+            ("payload base64", letter.PayloadBase64)
         );
         var errors = new TextTable(">Attempt", "At", "Error", "Reason")
         {
             EmptyText = "No errors.",
         };
-        foreach (var error in letter.List("errors"))
+        foreach (var error in letter.Errors)
         {
             errors.Add(
-                error.Text("attempt"),
-                Units.Time(error.Time("at")),
-                new(error.Text("error"), Tone.Bad),
-                error.Text("reason")
+                $"{error.Attempt}",
+                Units.Time(error.At),
+                new(error.Error, Tone.Bad),
+                error.Reason
             );
         }
 
         output.Table(errors);
-        output.StackTrace(letter);
+        output.StackTrace(letter.StackTrace);
     }
 }

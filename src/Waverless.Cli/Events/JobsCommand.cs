@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Events;
 
@@ -21,7 +21,7 @@ internal static class JobsCommand
     public static Command Create() =>
         new ToolCommand("jobs", "Lists, shows and cancels jobs", "waverless jobs list --app shop")
         {
-            ListCommand.Create(
+            ListCommand.Create<JobList>(
                 "list",
                 "Lists jobs, newest first",
                 "waverless jobs list --state running",
@@ -49,33 +49,39 @@ internal static class JobsCommand
         }.WithAction(
             async (run, ct) =>
             {
-                var job = await run.Node.GetAsync(PathOf(run.Get(id)), QueryText.None, ct);
+                var (job, json) = await run.Node.GetAsync<JobDetail>(
+                    PathOf(run.Get(id)),
+                    QueryText.None,
+                    ct
+                );
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(job);
+                    run.Output.Json(json);
                     return;
                 }
 
                 run.Output.Members(
-                    job,
-                    "id",
-                    "function",
-                    "state",
-                    "cancelling",
-                    "attempts",
-                    "progress",
-                    "progressText",
-                    "createdAt",
-                    "dueAt",
-                    "startedAt",
-                    "endedAt",
-                    "error",
-                    "continuedBy",
-                    "contentType",
-                    "result",
-                    "resultBase64"
+                    ("id", job.Id),
+                    ("function", job.Function),
+                    ("state", job.State),
+                    ("cancelling", job.Cancelling),
+                    ("attempts", job.Attempts),
+                    ("progress", job.Progress),
+                    ("progress text", job.ProgressText),
+                    ("created at", job.CreatedAt),
+                    ("due at", job.DueAt is { } due ? Timestamp.Exact(due).Text : null),
+                    (
+                        "started at",
+                        job.StartedAt is { } started ? Timestamp.Exact(started).Text : null
+                    ),
+                    ("ended at", job.EndedAt),
+                    ("error", job.Error),
+                    ("continued by", job.ContinuedBy),
+                    ("content type", job.ContentType),
+                    ("result", job.Result),
+                    ("result base64", job.ResultBase64)
                 );
-                run.Output.StackTrace(job);
+                run.Output.StackTrace(job.StackTrace);
             }
         );
     }
@@ -94,7 +100,7 @@ internal static class JobsCommand
             async (run, ct) =>
             {
                 var path = PathOf(run.Get(id));
-                var answer = await run.Node.SendJsonAsync(
+                var answer = await run.Node.SendJsonAsync<CancelResult>(
                     HttpMethod.Delete,
                     path,
                     QueryText.None,
@@ -103,7 +109,7 @@ internal static class JobsCommand
                 );
                 run.Output.PrintResponse(
                     answer,
-                    answer.Flag("cancelled") ? "cancelled" : "the job had already ended"
+                    answer.Value.Cancelled ? "cancelled" : "the job had already ended"
                 );
             }
         );
@@ -111,7 +117,7 @@ internal static class JobsCommand
 
     private static string PathOf(string id) => $"{Path}/{Uri.EscapeDataString(id)}";
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(JobList answer)
     {
         var table = new TextTable(
             "Id",
@@ -125,25 +131,25 @@ internal static class JobsCommand
         {
             EmptyText = "No jobs.",
         };
-        foreach (var job in answer.List("jobs"))
+        foreach (var job in answer.Jobs)
         {
-            var state = job.Text("state");
+            var state = job.State;
             table.Add(
-                job.Text("id"),
-                new(job.Text("function"), Tone.Strong),
+                job.Id,
+                new(job.Function, Tone.Strong),
                 new(state, ToneOf(state)),
                 ProgressOf(job),
-                job.Text("attempts"),
-                Units.Time(job.Time("createdAt")),
-                job.Text("error") ?? job.Text("progressText")
+                $"{job.Attempts}",
+                Units.Time(job.CreatedAt),
+                job.Error ?? job.ProgressText
             );
         }
 
         return table;
     }
 
-    private static string? ProgressOf(JsonElement job) =>
-        job.Number("progress")?.ToString("P0", CultureInfo.InvariantCulture);
+    private static string? ProgressOf(JobInfo job) =>
+        job.Progress?.ToString("P0", CultureInfo.InvariantCulture);
 
     private static Tone ToneOf(string? state) =>
         state switch

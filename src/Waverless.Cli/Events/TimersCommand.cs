@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Events;
 
@@ -10,7 +9,7 @@ namespace Waverless.Cli.Events;
 internal static class TimersCommand
 {
     public static Command Create() =>
-        ListCommand.Create(
+        ListCommand.Create<TimerList>(
             "timers",
             "Lists timers and delayed messages, earliest first",
             "waverless timers --app shop",
@@ -26,27 +25,21 @@ internal static class TimersCommand
             }
         );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(TimerList answer)
     {
         var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name", "Last")
         {
             EmptyText = "No timers.",
         };
-        foreach (var timer in answer.List("timers"))
+        foreach (var timer in answer.Timers)
         {
-            var function = timer.Text("function");
             table.Add(
-                Units.Time(timer.Time("next")),
-                new(
-                    function?.Contains('/', StringComparison.Ordinal) == true
-                        ? function
-                        : $"{timer.Text("app")}/{function}",
-                    Tone.Strong
-                ),
-                timer.Text("kind"),
-                timer.Text("schedule"),
-                timer.Text("name"),
-                timer.TryGetProperty("last", out var last) ? last.Text("outcome") : null
+                Units.Time(timer.Next),
+                new(timer.Function, Tone.Strong),
+                timer.Kind,
+                timer.Schedule,
+                timer.Name,
+                timer.Last?.Outcome
             );
         }
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.History;
 
@@ -36,57 +36,56 @@ internal static class HistoryCommand
     private static async Task ListAsync(CommandRun run, CancellationToken ct)
     {
         var query = HistoryFilter.Read(run, run.Get(PageOptions.After));
-        var answer = await run.Node.GetAsync("invocations", query, ct);
-        run.Output.PrintResponse(answer, () => TableOf(answer));
-        run.NoteNext(answer);
+        var answer = await run.Node.GetAsync<InvocationList>("invocations", query, ct);
+        run.Output.PrintResponse(answer, TableOf);
+        run.NoteNext(answer.Value);
     }
 
     private static async Task ShowAsync(CommandRun run, string id, CancellationToken ct)
     {
         var path = "invocations/" + Uri.EscapeDataString(id);
-        var entry = await run.Node.GetAsync(path, QueryText.None, ct);
+        var (entry, json) = await run.Node.GetAsync<InvocationDetail>(path, QueryText.None, ct);
         if (run.Output.IsJson)
         {
-            run.Output.Json(entry);
+            run.Output.Json(json);
             return;
         }
 
         run.Output.Members(
-            entry,
-            "id",
-            "function",
-            "version",
-            "node",
-            "trigger",
-            "cause",
-            "attempt",
-            "started",
-            "durationMs",
-            "coldStart",
-            "outcome",
-            "error",
-            "trace"
+            ("id", entry.Id),
+            ("function", entry.Function),
+            ("version", entry.Version),
+            ("node", entry.Node),
+            ("trigger", entry.Trigger),
+            ("cause", UserData.Of(ApiJson.Write(entry.Cause))),
+            ("attempt", entry.Attempt),
+            ("started", entry.Started),
+            ("duration", Units.Duration(entry.DurationMs)),
+            ("cold start", entry.ColdStart),
+            ("outcome", entry.Outcome),
+            ("error", entry.Error),
+            ("trace", entry.Trace)
         );
-        run.Output.StackTrace(entry);
-        Show(run.Output, "input", entry);
-        Show(run.Output, "output", entry);
-        foreach (var line in entry.List("logs"))
+        run.Output.StackTrace(entry.StackTrace);
+        Show(run.Output, "input", entry.Input);
+        Show(run.Output, "output", entry.Output);
+        foreach (var line in entry.Logs)
         {
-            LogLine.Print(run.Output, line);
+            LogLine.Print(run.Output, line.Time, line.Level, line.Category, line.Text);
         }
     }
 
-    private static void Show(CommandOutput output, string name, JsonElement entry)
+    private static void Show(CommandOutput output, string name, PayloadInfo? payload)
     {
-        if (entry.Member(name) is { } payload)
+        if (payload is not null)
         {
-            var end = payload.Flag("truncated") ? " ..." : "";
+            var end = payload.Truncated ? " ..." : "";
             output.Line(new Phrase(name + ":", Tone.Quiet));
-            output.Text((payload.Text("text") ?? payload.Text("base64")) + end);
+            output.Text((payload.Text ?? payload.Base64) + end);
         }
     }
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(InvocationList answer)
     {
         var table = new TextTable(
             "Id",
@@ -101,17 +100,17 @@ internal static class HistoryCommand
         {
             EmptyText = "No matching invocations.",
         };
-        foreach (var entry in answer.List("invocations"))
+        foreach (var entry in answer.Invocations)
         {
             table.Add(
-                entry.Text("id"),
-                Units.Time(entry.Time("started")),
-                new(entry.Text("function"), Tone.Strong),
-                entry.Text("trigger"),
-                Units.Duration(entry.Number("durationMs")),
-                Phrases.Outcome(entry.Text("outcome")),
-                entry.Text("node"),
-                entry.Text("error")
+                entry.Id,
+                Units.Time(entry.Started),
+                new(entry.Function, Tone.Strong),
+                entry.Trigger,
+                Units.Duration(entry.DurationMs),
+                Phrases.Outcome(entry.Outcome),
+                $"{entry.Node}",
+                entry.Error
             );
         }
 

@@ -1,43 +1,54 @@
 using System.Globalization;
-using System.Text.Json;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.History;
 
 /// <summary>Prints log lines of functions and nodes.</summary>
 internal static class LogLine
 {
-    public static void Print(CommandOutput output, JsonElement line)
+    public static void Print(CommandOutput output, NodeResponse<LogLineInfo> response)
     {
         if (output.IsJson)
         {
-            output.JsonLine(line);
+            output.JsonLine(response.Json);
             return;
         }
 
-        var level = line.Text("level") ?? "";
-        var time = line.Time("time")?.UtcDateTime;
+        var line = response.Value;
+        Print(
+            output,
+            line.Time,
+            line.Level,
+            line.Function ?? line.App ?? line.Category,
+            line.Text,
+            line.Exception
+        );
+    }
+
+    public static void Print(
+        CommandOutput output,
+        Timestamp written,
+        string level,
+        string? source,
+        string message,
+        string? exception = null
+    )
+    {
+        var time = written.Time?.UtcDateTime;
         // Some messages, such as a stack trace, have several lines.
-        var text = (line.Text("text") ?? "").TrimEnd().Split('\n');
+        var text = message.TrimEnd().Split('\n');
         output.Line(
             new(time?.ToString("HH:mm:ss.fff ", CultureInfo.InvariantCulture), Tone.Quiet),
             new($"{Short(level), -5}", ToneOf(level)),
-            new($" {SourceOf(line)}: ", Tone.Strong),
+            new($" {source}: ", Tone.Strong),
             text[0]
         );
-        foreach (var part in text.Skip(1).Concat(line.Text("exception")?.Split('\n') ?? []))
+        foreach (var part in text.Skip(1).Concat(exception?.Split('\n') ?? []))
         {
             output.Line(new Phrase("    " + part.TrimEnd('\r'), Tone.Quiet));
         }
-    }
-
-    private static string? SourceOf(JsonElement line)
-    {
-        var function = line.Text("function");
-        return function?.Contains('/', StringComparison.Ordinal) == true ? function
-            : function is not null && line.Text("app") is { } app ? $"{app}/{function}"
-            : line.Text("app") ?? line.Text("category");
     }
 
     private static string Short(string level) =>

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.History;
 
@@ -51,18 +51,19 @@ internal static class LogsCommand
             ? await run.Node.ListenAsync("logs/stream", QueryOf(run, null), ct)
             : null;
         var limit = run.Get(PageOptions.Limit);
-        var answer = await run.Node.GetAsync("logs", QueryOf(run, limit), ct);
+        var answer = await run.Node.GetAsync<LogLineList>("logs", QueryOf(run, limit), ct);
         if (run.Output.IsJson && events is null)
         {
-            run.Output.Json(answer);
+            run.Output.Json(answer.Json);
             return;
         }
 
         var shown = new HashSet<string>();
-        foreach (var line in answer.List("lines"))
+        foreach (var json in answer.JsonOf("lines"))
         {
+            var line = new NodeResponse<LogLineInfo>(json);
             LogLine.Print(run.Output, line);
-            shown.Add(KeyOf(line));
+            shown.Add(KeyOf(line.Value));
         }
 
         run.Output.NoteUnresponsive(answer);
@@ -76,16 +77,17 @@ internal static class LogsCommand
             return;
         }
 
-        await foreach (var line in events.ReadAsync(ct))
+        await foreach (var next in events.ReadAsync(ct))
         {
-            if (!shown.Remove(KeyOf(line.Data)))
+            var line = new NodeResponse<LogLineInfo>(next.Data);
+            if (!shown.Remove(KeyOf(line.Value)))
             {
-                LogLine.Print(run.Output, line.Data);
+                LogLine.Print(run.Output, line);
             }
         }
     }
 
-    private static string KeyOf(JsonElement line) => $"{line.Text("time")} {line.Text("text")}";
+    private static string KeyOf(LogLineInfo line) => $"{line.Time.Text} {line.Text}";
 
     private static QueryText QueryOf(CommandRun run, int? limit) =>
         QueryText.Of(

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.History;
 
@@ -46,7 +46,7 @@ internal static class ReplayCommand
     private static async Task<ExitCode> ReplayAsync(CommandRun run, string id, CancellationToken ct)
     {
         using var input = await run.ReadInputAsync(null, ct);
-        var answer = await run.Node.PostAsync(
+        var answer = await run.Node.PostAsync<ReplayInfo>(
             $"invocations/{Uri.EscapeDataString(id)}/replay",
             QueryText.Of(("dryRun", run.Get(DryRun))),
             input,
@@ -54,14 +54,14 @@ internal static class ReplayCommand
         );
         if (run.Output.IsJson)
         {
-            run.Output.Json(answer);
+            run.Output.Json(answer.Json);
         }
         else
         {
-            Show(run.Output, answer);
+            Show(run.Output, answer.Value);
         }
 
-        return answer.Text("outcome") == "completed" ? ExitCode.Ok : ExitCode.Failed;
+        return answer.Value.Outcome == "completed" ? ExitCode.Ok : ExitCode.Failed;
     }
 
     private static async Task<ExitCode> ReplayAllAsync(CommandRun run, CancellationToken ct)
@@ -77,43 +77,48 @@ internal static class ReplayCommand
             throw ToolException.Usage("--dry-run and --file require the id of an invocation.");
         }
 
-        var answer = await run.Node.PostAsync("invocations/replay", filters, null, ct);
-        var failed = answer.Number("failed") ?? 0;
+        var answer = await run.Node.PostAsync<ReplayAllResult>(
+            "invocations/replay",
+            filters,
+            null,
+            ct
+        );
+        var failed = answer.Value.Failed;
         run.Output.PrintResponse(
             answer,
-            $"{answer.Text("replayed")} replayed, ",
+            $"{answer.Value.Replayed} replayed, ",
             new($"{failed} failed", failed > 0 ? Tone.Bad : Tone.Plain),
-            answer.Text("next") is null ? "" : "; there are older matches"
+            answer.Value.Next is null ? "" : "; there are older matches"
         );
         return failed > 0 ? ExitCode.Failed : ExitCode.Ok;
     }
 
-    private static void Show(CommandOutput output, JsonElement answer)
+    private static void Show(CommandOutput output, ReplayInfo answer)
     {
         output.Line(
-            Phrases.Outcome(answer.Text("outcome")),
-            $" in {Units.Duration(answer.Number("durationMs"))} {answer.Text("error")}"
+            Phrases.Outcome(answer.Outcome),
+            $" in {Units.Duration(answer.DurationMs)} {answer.Error}"
         );
-        if (answer.Member("output") is { } result)
+        if (answer.Output is { } result)
         {
-            output.Text(result.Text("text") ?? result.Text("base64") ?? "");
+            output.Text(result.Text ?? result.Base64 ?? "");
         }
 
         var effects = new TextTable("Action", "To", "What")
         {
             EmptyText = "Nothing would be written or sent.",
         };
-        foreach (var write in answer.List("writes"))
+        foreach (var write in answer.Writes ?? [])
         {
-            effects.Add(write.Text("op"), write.Text("key"), write.Text("valueText"));
+            effects.Add(write.Op, write.Key, write.ValueText);
         }
 
-        foreach (var message in answer.List("messages"))
+        foreach (var message in answer.Messages ?? [])
         {
-            effects.Add("message", message.Text("to"), message.Text("text"));
+            effects.Add("message", message.To, message.Text);
         }
 
-        if (answer.Member("writes") is not null)
+        if (answer.Writes is not null)
         {
             output.Table(effects);
         }

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.History;
 
@@ -41,8 +41,8 @@ internal static class TraceCommand
                 }
 
                 var path = "traces/" + Uri.EscapeDataString(id);
-                var answer = await run.Node.GetAsync(path, QueryText.None, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
+                var answer = await run.Node.GetAsync<TraceInfo>(path, QueryText.None, ct);
+                run.Output.PrintResponse(answer, TableOf);
             }
         );
     }
@@ -50,11 +50,11 @@ internal static class TraceCommand
     private static async Task ListAsync(CommandRun run, CancellationToken ct)
     {
         var query = QueryText.Of(("app", run.Get(ScopeOptions.App)), ("limit", InvocationsRead));
-        var answer = await run.Node.GetAsync("invocations", query, ct);
-        run.Output.PrintResponse(answer, () => TraceList.Of(answer));
+        var answer = await run.Node.GetAsync<InvocationList>("invocations", query, ct);
+        run.Output.PrintResponse(answer, TraceList.Of);
     }
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(TraceInfo answer)
     {
         var table = new TextTable(
             "Function",
@@ -68,31 +68,29 @@ internal static class TraceCommand
         {
             EmptyText = "There are no invocations with this trace id.",
         };
-        var spans = answer.List("spans").ToList();
+        var spans = answer.Spans;
         var whole = spans.Select(End).DefaultIfEmpty().Max();
         var parents = spans
-            .Where(span => span.Text("id") is not null)
-            .GroupBy(span => span.Text("id")!)
-            .ToDictionary(group => group.Key, group => group.First().Text("parentId"));
+            .GroupBy(span => span.Id)
+            .ToDictionary(group => group.Key, group => group.First().ParentId);
         foreach (var span in spans)
         {
-            var indent = new string(' ', 2 * DepthOf(span.Text("parentId"), parents));
+            var indent = new string(' ', 2 * DepthOf(span.ParentId, parents));
             table.Add(
-                new(indent + span.Text("function"), Tone.Strong),
-                span.Text("trigger"),
-                Units.Duration(span.Number("startMs")),
-                Units.Duration(span.Number("durationMs")),
+                new(indent + span.Function, Tone.Strong),
+                span.Trigger,
+                Units.Duration(span.StartMs),
+                Units.Duration(span.DurationMs),
                 new(BarOf(span, whole), Tone.Good),
-                Phrases.Outcome(span.Text("outcome")),
-                span.Text("node")
+                Phrases.Outcome(span.Outcome),
+                $"{span.Node}"
             );
         }
 
         return table;
     }
 
-    private static double End(JsonElement span) =>
-        (span.Number("startMs") ?? 0) + (span.Number("durationMs") ?? 0);
+    private static double End(SpanInfo span) => span.StartMs + span.DurationMs;
 
     /// <summary>
     /// Returns the depth of an invocation in the trace. The depth is limited, because parents may
@@ -112,10 +110,10 @@ internal static class TraceCommand
     /// <summary>
     /// Draws the start and the duration of an invocation, relative to the whole trace.
     /// </summary>
-    private static string BarOf(JsonElement span, double whole)
+    private static string BarOf(SpanInfo span, double whole)
     {
         var scale = whole > 0 ? BarWidth / whole : 0;
-        var from = Math.Clamp((int)((span.Number("startMs") ?? 0) * scale), 0, BarWidth - 1);
+        var from = Math.Clamp((int)(span.StartMs * scale), 0, BarWidth - 1);
         var to = Math.Clamp((int)Math.Ceiling(End(span) * scale), from + 1, BarWidth);
         return new string('.', from) + new string('#', to - from) + new string('.', BarWidth - to);
     }

@@ -1,8 +1,7 @@
-using System.Text.Json;
 using Waverless.Cli.Apps;
 using Waverless.Cli.Clusters;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Live;
 
@@ -13,27 +12,26 @@ internal static class Overview
 {
     private const int FunctionsMax = 15;
 
-    public static void Print(CommandOutput output, JsonElement overview, JsonElement functions)
+    public static void Print(CommandOutput output, OverviewInfo overview, FunctionList functions)
     {
-        var window = overview.Member("window") ?? default;
+        var window = overview.Window;
         output.Line(
-            new($"{Units.Count(window.Number("ratePerSecond"))}/s", Tone.Strong),
-            $"  p50 {OrNone(window.Number("p50Ms"))}",
-            $"  p99 {OrNone(window.Number("p99Ms"))}",
+            new($"{Units.Count(window.RatePerSecond)}/s", Tone.Strong),
+            $"  p50 {OrNone(window.P50Ms)}",
+            $"  p99 {OrNone(window.P99Ms)}",
             "  failed ",
-            Phrases.Failures(window.Number("failures")),
-            $"  waiting {Units.Count(overview.Number("backlog"))}",
+            Phrases.Failures(window.Failures),
+            $"  waiting {Units.Count(overview.Backlog)}",
             "  dead letters ",
-            Phrases.Failures(overview.Number("deadLetters")),
-            $"  apps {overview.Text("apps")}",
-            new($"  {Units.Time(overview.Time("time"))}", Tone.Quiet)
+            Phrases.Failures(overview.DeadLetters),
+            $"  apps {overview.Apps}",
+            new($"  {Units.Time(overview.Time)}", Tone.Quiet)
         );
-        foreach (var concern in overview.List("attention"))
+        foreach (var concern in overview.Attention)
         {
-            var tone = concern.Text("severity") == "error" ? Tone.Bad : Tone.Warning;
-            var where =
-                concern.Text("function") ?? concern.Text("app") ?? $"node {concern.Text("node")}";
-            var text = concern.Text("text") ?? "";
+            var tone = concern.Severity == "error" ? Tone.Bad : Tone.Warning;
+            var where = concern.Function ?? concern.App ?? $"node {concern.Node}";
+            var text = concern.Text;
             // Some messages begin with the name of their function, app or node. Do not print the name
             // twice.
             text = text.StartsWith($"{where} ", StringComparison.OrdinalIgnoreCase)
@@ -42,10 +40,9 @@ internal static class Overview
             output.Line(new("! ", tone), new($"{where} ", Tone.Strong), text);
         }
 
-        output.Table(NodesCommand.TableOf(overview));
+        output.Table(NodesCommand.TableOf(overview.Nodes));
         var busiest = functions
-            .List("functions")
-            .OrderByDescending(function => function.Member("lastMinute")?.Number("invocations"))
+            .Functions.OrderByDescending(function => function.LastMinute.Invocations)
             .Take(FunctionsMax);
         output.Table(FunctionTable.Of(busiest));
     }

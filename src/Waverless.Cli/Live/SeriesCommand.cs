@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Live;
 
@@ -35,13 +35,13 @@ internal static class SeriesCommand
                     ("function", run.Get(ScopeOptions.Function)),
                     ("node", run.Get(ScopeOptions.Node))
                 );
-                var answer = await run.Node.GetAsync("overview/series", query, ct);
-                run.Output.PrintResponse(answer, () => TableOf(answer));
+                var answer = await run.Node.GetAsync<SeriesInfo>("overview/series", query, ct);
+                run.Output.PrintResponse(answer, TableOf);
             }
         );
     }
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(SeriesInfo answer)
     {
         var table = new TextTable(
             "From",
@@ -57,18 +57,18 @@ internal static class SeriesCommand
         {
             EmptyText = "There is no data for this period.",
         };
-        foreach (var point in answer.List("points"))
+        foreach (var point in answer.Points)
         {
             table.Add(
-                Units.Time(point.Time("time")),
-                Units.Count(point.Number("invocations")),
-                Phrases.Failures(point.Number("failures")),
-                Units.Count(point.Number("coldStarts")),
-                Units.Duration(point.Number("p50Ms")),
-                Units.Duration(point.Number("p95Ms")),
-                Units.Duration(point.Number("p99Ms")),
-                Units.Percent(point.Number("cpu")),
-                Units.Bytes(point.Number("memoryBytes"))
+                Units.Time(point.Time),
+                Units.Count(point.Invocations),
+                Phrases.Failures(point.Failures),
+                Units.Count(point.ColdStarts),
+                Units.Duration(point.P50Ms),
+                Units.Duration(point.P95Ms),
+                Units.Duration(point.P99Ms),
+                Units.Percent(point.Cpu),
+                Units.Bytes(point.MemoryBytes)
             );
         }
 

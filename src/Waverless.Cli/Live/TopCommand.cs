@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Live;
 
@@ -40,22 +41,22 @@ internal static class TopCommand
         var isStream = left > 1;
         for (; left > 0; left--)
         {
-            var overview = await run.Node.GetAsync("overview", QueryText.None, ct);
+            var overview = await run.Node.GetAsync<OverviewInfo>("overview", QueryText.None, ct);
             if (run.Output.IsJson)
             {
-                Print(run, overview, isStream);
+                Print(run, overview.Json, isStream);
             }
             else
             {
                 var query = QueryText.Of(("limit", 1_000));
-                var functions = await run.Node.GetAsync("functions", query, ct);
+                var functions = await run.Node.GetAsync<FunctionList>("functions", query, ct);
                 if (screen is null)
                 {
-                    Overview.Print(run.Output, overview, functions);
+                    Overview.Print(run.Output, overview.Value, functions.Value);
                 }
                 else
                 {
-                    screen.Draw(output => Overview.Print(output, overview, functions));
+                    screen.Draw(output => Overview.Print(output, overview.Value, functions.Value));
                 }
             }
 

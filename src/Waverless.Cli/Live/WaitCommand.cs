@@ -2,6 +2,7 @@ using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Live;
 
@@ -130,23 +131,15 @@ internal static class WaitCommand
 
     private static async Task<string?> FindBusyAsync(NodeClient node, CancellationToken ct)
     {
-        var overview = await node.GetAsync("overview", QueryText.None, ct);
-        var away = overview
-            .List("nodes")
-            .Where(one => one.Text("state") is "out")
-            .Select(one => one.Text("node"))
-            .Concat(overview.List("silent").Select(one => one.ToString()))
-            .FirstOrDefault();
-        if (away is not null)
+        var (overview, _) = await node.GetAsync<OverviewInfo>("overview", QueryText.None, ct);
+        var down = overview.Nodes.Where(one => one.State is "out").Select(one => one.Node);
+        if (down.Concat(overview.Silent ?? []).ToList() is [var away, ..])
         {
             return $"node {away} is not responding and may have unfinished work.";
         }
 
-        var waiting = overview.Number("backlog") ?? 0;
-        var running = overview
-            .List("nodes")
-            .Select(one => one.Member("load") ?? default)
-            .Sum(load => (load.Number("active") ?? 0) + (load.Number("queued") ?? 0));
+        var waiting = overview.Backlog;
+        var running = overview.Nodes.Sum(one => one.Load?.Active + one.Load?.Queued ?? 0);
         return waiting + running == 0
             ? null
             : $"Waiting: {Units.Count(waiting, "event")}. Running: {Units.Count(running, "call")}.";

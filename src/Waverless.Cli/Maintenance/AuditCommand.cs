@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
-using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Maintenance;
 
@@ -12,7 +11,7 @@ namespace Waverless.Cli.Maintenance;
 internal static class AuditCommand
 {
     public static Command Create() =>
-        ListCommand.Create(
+        ListCommand.Create<AuditList>(
             "audit",
             "Lists changes made through the management API, newest first",
             "waverless audit --limit 20",
@@ -20,21 +19,21 @@ internal static class AuditCommand
             TableOf
         );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(AuditList answer)
     {
         var table = new TextTable("Time", "Who", "From", "Action", "Target", ">Status")
         {
             EmptyText = "No changes.",
         };
-        foreach (var entry in answer.List("entries"))
+        foreach (var entry in answer.Entries)
         {
             table.Add(
-                Units.Time(entry.Time("time")),
-                new(entry.Text("who"), Tone.Strong),
-                entry.Text("from"),
-                entry.Text("action"),
-                entry.Text("target"),
-                new(entry.Text("status"), entry.Number("status") >= 400 ? Tone.Bad : Tone.Good)
+                Units.Time(entry.Time),
+                new(entry.Who, Tone.Strong),
+                entry.From,
+                entry.Action,
+                entry.Target,
+                new($"{entry.Status}", entry.Status >= 400 ? Tone.Bad : Tone.Good)
             );
         }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Maintenance;
 
@@ -27,11 +28,11 @@ internal static class BackupCommand
             async (run, ct) =>
             {
                 var query = QueryText.Of(("name", run.GetOptional(name)));
-                var answer = await run.Node.PostAsync("backups", query, null, ct);
+                var answer = await run.Node.PostAsync<BackupInfo>("backups", query, null, ct);
                 run.Output.PrintResponse(
                     answer,
-                    new(answer.Text("folder"), Tone.Good),
-                    $": {Units.Count(answer.Number("files"), "file")}, {Units.Bytes(answer.Number("bytes"))}"
+                    new(answer.Value.Folder, Tone.Good),
+                    $": {Units.Count(answer.Value.Files, "file")}, {Units.Bytes(answer.Value.Bytes)}"
                 );
             }
         );

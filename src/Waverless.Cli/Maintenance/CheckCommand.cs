@@ -2,6 +2,7 @@ using System.CommandLine;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Maintenance;
 
@@ -16,21 +17,26 @@ internal static class CheckCommand
         ).WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.PostAsync("integrity-check", QueryText.None, null, ct);
-                var isSound = answer.Flag("sound");
+                var answer = await run.Node.PostAsync<IntegrityInfo>(
+                    "integrity-check",
+                    QueryText.None,
+                    null,
+                    ct
+                );
+                var isSound = answer.Value.Sound;
                 run.Output.PrintResponse(
                     answer,
                     isSound
                         ? new("sound", Tone.Good)
-                        : new(Units.Count(answer.Number("defectCount"), "defect"), Tone.Bad),
-                    $": {Units.Count(answer.Number("records"), "record")}, "
-                        + Units.Bytes(answer.Number("bytes"))
+                        : new(Units.Count(answer.Value.DefectCount, "defect"), Tone.Bad),
+                    $": {Units.Count(answer.Value.Records, "record")}, "
+                        + Units.Bytes(answer.Value.Bytes)
                 );
                 if (!run.Output.IsJson)
                 {
-                    foreach (var defect in answer.List("defects"))
+                    foreach (var defect in answer.Value.Defects)
                     {
-                        run.Output.Line("  ", defect.ToString());
+                        run.Output.Line("  ", defect);
                     }
                 }
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Maintenance;
 
@@ -43,24 +43,22 @@ internal static class TriggersCommand
         new ToolCommand(name, description, $"waverless triggers {name}") { Node }.WithAction(
             async (run, ct) =>
             {
-                var answer = await run.Node.SendJsonAsync(
+                var answer = await run.Node.SendJsonAsync<TriggersInfo>(
                     method,
                     "triggers" + path,
                     QueryText.Of(("node", run.Get(Node))),
                     null,
                     ct
                 );
-                run.Output.PrintResponse(answer, StateOf(answer));
+                run.Output.PrintResponse(answer, StateOf(answer.Value));
             }
         );
 
-    private static Phrase StateOf(JsonElement answer)
+    private static Phrase StateOf(TriggersInfo answer)
     {
-        var nodes = answer.List("nodes").ToLookup(node => node.Flag("paused"), IdOf);
+        var nodes = answer.Nodes.ToLookup(node => node.Paused, node => node.Node);
         return !nodes.Contains(true) ? new("running", Tone.Good)
             : !nodes.Contains(false) ? new("paused", Tone.Warning)
             : new($"paused on node {string.Join(", ", nodes[true])}", Tone.Warning);
     }
-
-    private static double? IdOf(JsonElement node) => node.Number("node");
 }

@@ -61,20 +61,32 @@ internal sealed class NodeClient : IDisposable
     /// <param name="ct">Cancels the request.</param>
     /// <exception cref="ToolException">The node is unreachable or returned an error.</exception>
     public Task<JsonElement> GetAsync(string path, QueryText query, CancellationToken ct) =>
-        SendJsonAsync(HttpMethod.Get, path, query, null, ct);
+        ReadJsonAsync(HttpMethod.Get, path, query, null, ct);
+
+    /// <inheritdoc cref="GetAsync(string, QueryText, CancellationToken)"/>
+    public Task<NodeResponse<T>> GetAsync<T>(string path, QueryText query, CancellationToken ct) =>
+        SendJsonAsync<T>(HttpMethod.Get, path, query, null, ct);
 
     /// <summary>Sends a POST request to the management API and returns the response.</summary>
     /// <exception cref="ToolException">The node is unreachable or returned an error.</exception>
-    public Task<JsonElement> PostAsync(
+    public Task<NodeResponse<T>> PostAsync<T>(
         string path,
         QueryText query,
         HttpContent? body,
         CancellationToken ct
-    ) => SendJsonAsync(HttpMethod.Post, path, query, body, ct);
+    ) => SendJsonAsync<T>(HttpMethod.Post, path, query, body, ct);
 
     /// <summary>Sends a request to the management API and returns the response.</summary>
     /// <exception cref="ToolException">The node is unreachable or returned an error.</exception>
-    public async Task<JsonElement> SendJsonAsync(
+    public async Task<NodeResponse<T>> SendJsonAsync<T>(
+        HttpMethod method,
+        string path,
+        QueryText query,
+        HttpContent? body,
+        CancellationToken ct
+    ) => new(await ReadJsonAsync(method, path, query, body, ct));
+
+    private async Task<JsonElement> ReadJsonAsync(
         HttpMethod method,
         string path,
         QueryText query,

@@ -1,6 +1,7 @@
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Nodes;
 
@@ -20,14 +21,15 @@ internal sealed class NodeEvents(HttpResponseMessage answer, Uri url) : IDisposa
     {
         await using var stream = await answer.Content.ReadAsStreamAsync(ct);
         await using var events = SseParser
-            .Create(stream, static (_, data) => Parse(data))
+            .Create(stream, static (_, data) => JsonElement.Parse(data))
             .EnumerateAsync(ct)
             .GetAsyncEnumerator(ct);
         while (await NextAsync(events))
         {
             if (events.Current.EventType == Error)
             {
-                throw NodeFailures.Ended(url, events.Current.Data.Text("text"));
+                var reason = new NodeResponse<ErrorEvent>(events.Current.Data).Value.Text;
+                throw NodeFailures.Ended(url, reason is "" ? null : reason);
             }
 
             yield return events.Current;
@@ -37,12 +39,6 @@ internal sealed class NodeEvents(HttpResponseMessage answer, Uri url) : IDisposa
     }
 
     public void Dispose() => answer.Dispose();
-
-    private static JsonElement Parse(ReadOnlySpan<byte> data)
-    {
-        var reader = new Utf8JsonReader(data);
-        return JsonElement.ParseValue(ref reader);
-    }
 
     private async ValueTask<bool> NextAsync(IAsyncEnumerator<SseItem<JsonElement>> events)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Nodes;
 
@@ -45,18 +46,15 @@ internal static class NodeFailures
             return BadResponse(answer, url);
         }
 
-        var problem = await ReadJsonAsync(answer, url, ct);
-        var code = problem.Text("code") ?? "failed";
+        var problem = new NodeResponse<ProblemInfo>(await ReadJsonAsync(answer, url, ct)).Value;
+        var code = problem.Code is "" ? "failed" : problem.Code;
         exit = code == "bad_request" ? ExitCode.Usage : exit;
         var told =
-            problem.Text("detail")
-            ?? problem.Text("title")
-            ?? $"The node returned the error {code}.";
-        var reasons = problem.List("reasons").Select(reason => reason.ToString()).ToList();
-        var message =
-            reasons.Count > 0 && problem.Text("app") is { } app
-                ? ListOf($"The app '{app}' was not deployed:", reasons)
-                : told;
+            problem.Detail
+            ?? (problem.Title is "" ? $"The node returned the error {code}." : problem.Title);
+        var message = problem is { Reasons: [_, ..] reasons, App: { } app }
+            ? ListOf($"The app '{app}' was not deployed:", reasons)
+            : told;
         return new ToolException(exit, code, message, HintOf(code));
     }
 
@@ -70,8 +68,9 @@ internal static class NodeFailures
     {
         if (answer.Content.Headers.ContentType?.MediaType == Problem)
         {
-            var problem = await ReadJsonAsync(answer, answer.RequestMessage!.RequestUri!, ct);
-            return problem.Text("detail") ?? problem.Text("title") ?? "";
+            var json = await ReadJsonAsync(answer, answer.RequestMessage!.RequestUri!, ct);
+            var problem = new NodeResponse<ProblemInfo>(json).Value;
+            return problem.Detail ?? problem.Title;
         }
 
         return answer.ReasonPhrase ?? "";

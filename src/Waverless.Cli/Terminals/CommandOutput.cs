@@ -1,8 +1,10 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Spectre.Console;
 using Waverless.Cli.Nodes;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Terminals;
 
@@ -36,25 +38,29 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     public IAnsiConsole? Screen => isJson ? null : _rich;
 
     /// <summary>Prints a response as JSON or as a table.</summary>
-    public void PrintResponse(JsonElement answer, Func<TextTable> table)
+    public void PrintResponse<T>(NodeResponse<T> answer, Func<T, TextTable> table)
     {
         if (isJson)
         {
-            Json(answer);
+            Json(answer.Json);
         }
         else
         {
-            Table(table());
+            Table(table(answer.Value));
             NoteUnresponsive(answer);
         }
     }
 
+    /// <summary>Prints a result that is not a response of a node as JSON or as a table.</summary>
+    public void PrintResponse(JsonElement json, Func<TextTable> table) =>
+        PrintResponse(new NodeResponse<JsonElement>(json, json), _ => table());
+
     /// <summary>Prints a response as JSON or as a line of text.</summary>
-    public void PrintResponse(JsonElement answer, params Phrase[] line)
+    public void PrintResponse<T>(NodeResponse<T> answer, params Phrase[] line)
     {
         if (isJson)
         {
-            Json(answer);
+            Json(answer.Json);
         }
         else
         {
@@ -64,9 +70,9 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
     }
 
     /// <summary>Prints a note for each node whose data is missing in a response.</summary>
-    public void NoteUnresponsive(JsonElement answer)
+    public void NoteUnresponsive<T>(NodeResponse<T> answer)
     {
-        foreach (var node in answer.List("silent"))
+        foreach (var node in (answer.Value as IMergedResponse)?.Silent ?? [])
         {
             Note($"Node {node} did not respond. Its data is missing.");
         }
@@ -96,26 +102,30 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
             )
         );
 
-    /// <summary>
-    /// Prints the named members of an object, one per line. Missing members are omitted.
-    /// </summary>
-    public void Members(JsonElement json, params string[] names)
+    /// <summary>Prints named values, one per line. Null values are omitted.</summary>
+    public void Members(params (string Name, object? Value)[] members)
     {
-        var there = names
-            .Where(name => json.Member(name) is not null)
-            .Select(name => (Name: MemberText.NameOf(name) + ":", MemberText.ValueOf(json, name)))
-            .ToList();
-        var width = there.Select(member => member.Name.Length).DefaultIfEmpty().Max();
-        foreach (var (name, value) in there)
+        var present = Array.FindAll(members, member => member.Value is not null);
+        var width = present.Select(member => member.Name.Length).DefaultIfEmpty().Max();
+        foreach (var (name, value) in present)
         {
-            Line(new(name.PadRight(width + 1), Tone.Quiet), value);
+            var text = value switch
+            {
+                DateTimeOffset time => Units.Time(time),
+                Timestamp time => Units.Time(time),
+                string[] list => string.Join(", ", list),
+                byte[] bytes => Convert.ToBase64String(bytes),
+                UserData data => JsonElement.Parse(data.Bytes.Span).ToString(),
+                _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+            };
+            Line(new($"{name}:".PadRight(width + 2), Tone.Quiet), text);
         }
     }
 
-    /// <summary>Prints the stack trace of a failure under a heading, if the object has one.</summary>
-    public void StackTrace(JsonElement json, string heading = "stack trace")
+    /// <summary>Prints the stack trace of a failure under a heading, if there is one.</summary>
+    public void StackTrace(string? trace, string heading = "stack trace")
     {
-        if (json.Text("stackTrace") is { } trace)
+        if (trace is not null)
         {
             Line(new Phrase(heading + ":", Tone.Quiet));
             Text(trace.ReplaceLineEndings("\n").TrimEnd());

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Terminals;
 
@@ -11,6 +12,8 @@ internal static class Units
     /// <summary>Formats a time in UTC.</summary>
     public static string Time(DateTimeOffset? time) =>
         time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
+
+    public static string Time(Timestamp? time) => Time(time?.Time);
 
     public static string Duration(double? ms) =>
         ms switch

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
 using Waverless.Cli.Terminals;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Workflows;
 
@@ -39,7 +39,7 @@ internal static class WorkflowsCommand
             "waverless workflows list --state running"
         )
         {
-            ListCommand.Create(
+            ListCommand.Create<WorkflowList>(
                 "list",
                 "Lists workflows",
                 "waverless workflows list --app claims",
@@ -75,26 +75,29 @@ internal static class WorkflowsCommand
         }.WithAction(
             async (run, ct) =>
             {
-                var workflow = await run.Node.GetAsync(PathOf(run), QueryText.None, ct);
+                var (workflow, json) = await run.Node.GetAsync<WorkflowDetail>(
+                    PathOf(run),
+                    QueryText.None,
+                    ct
+                );
                 if (run.Output.IsJson)
                 {
-                    run.Output.Json(workflow);
+                    run.Output.Json(json);
                     return;
                 }
 
                 run.Output.Members(
-                    workflow,
-                    "id",
-                    "function",
-                    "state",
-                    "waitsFor",
-                    "continuations",
-                    "createdAt",
-                    "changedAt",
-                    "endedAt",
-                    "error",
-                    "result",
-                    "resultBase64"
+                    ("id", workflow.Id),
+                    ("function", workflow.Function),
+                    ("state", workflow.State),
+                    ("waits for", workflow.WaitsFor),
+                    ("continuations", workflow.Continuations),
+                    ("created at", workflow.CreatedAt),
+                    ("changed at", workflow.ChangedAt),
+                    ("ended at", workflow.EndedAt),
+                    ("error", workflow.Error),
+                    ("result", workflow.Result),
+                    ("result base64", workflow.ResultBase64)
                 );
                 run.Output.Table(StepsOf(workflow));
                 ShowStackTraces(run.Output, workflow);
@@ -123,8 +126,13 @@ internal static class WorkflowsCommand
             {
                 using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
                 var query = QueryText.Of(("id", run.Get(id)));
-                var answer = await run.Node.PostAsync(PathOfFunction(run), query, body, ct);
-                run.Output.PrintResponse(answer, answer.Text("id") ?? "");
+                var answer = await run.Node.PostAsync<WorkflowStartResult>(
+                    PathOfFunction(run),
+                    query,
+                    body,
+                    ct
+                );
+                run.Output.PrintResponse(answer, answer.Value.Id);
             }
         );
     }
@@ -237,9 +245,14 @@ internal static class WorkflowsCommand
         CancellationToken ct
     )
     {
-        var answer = await run.Node.PostAsync($"{PathOf(run)}/{action}", query, body, ct);
+        var answer = await run.Node.PostAsync<WorkflowChangeResult>(
+            $"{PathOf(run)}/{action}",
+            query,
+            body,
+            ct
+        );
         var hint = action == "retry" ? ". Use --step to run it again" : "";
-        run.Output.PrintResponse(answer, answer.Flag("accepted") ? done : AlreadyEndedText + hint);
+        run.Output.PrintResponse(answer, answer.Value.Accepted ? done : AlreadyEndedText + hint);
     }
 
     private static string PathOf(CommandRun run) =>
@@ -252,7 +265,7 @@ internal static class WorkflowsCommand
                 $"'{run.Get(Function)}' is not the address of a function; expected app/function."
             );
 
-    private static TextTable TableOf(JsonElement answer)
+    private static TextTable TableOf(WorkflowList answer)
     {
         var table = new TextTable(
             "Function",
@@ -265,52 +278,49 @@ internal static class WorkflowsCommand
         {
             EmptyText = "No workflows.",
         };
-        foreach (var workflow in answer.List("workflows"))
+        foreach (var workflow in answer.Workflows)
         {
-            var state = workflow.Text("state");
+            var state = workflow.State;
             table.Add(
-                new(workflow.Text("function"), Tone.Strong),
-                workflow.Text("id"),
+                new(workflow.Function, Tone.Strong),
+                workflow.Id,
                 new(state, ToneOf(state)),
-                workflow.Text("steps"),
-                Units.Time(workflow.Time("changedAt")),
-                workflow.Text("error") ?? MemberText.ValueOf(workflow, "waitsFor")
+                $"{workflow.Steps}",
+                Units.Time(workflow.ChangedAt),
+                workflow.Error ?? string.Join(", ", workflow.WaitsFor ?? [])
             );
         }
 
         return table;
     }
 
-    private static void ShowStackTraces(CommandOutput output, JsonElement workflow)
+    private static void ShowStackTraces(CommandOutput output, WorkflowDetail workflow)
     {
         // The workflow's stack trace contains that of the step which made it fail.
-        var own = workflow.Text("stackTrace") ?? "";
-        foreach (var step in workflow.List("history"))
+        var own = workflow.StackTrace ?? "";
+        foreach (var step in workflow.History)
         {
-            if (
-                step.Text("stackTrace") is { } trace
-                && !own.Contains(trace, StringComparison.Ordinal)
-            )
+            if (step.StackTrace is { } trace && !own.Contains(trace, StringComparison.Ordinal))
             {
-                output.StackTrace(step, $"stack trace of step {step.Text("step")}");
+                output.StackTrace(step.StackTrace, $"stack trace of step {step.Step}");
             }
         }
 
-        output.StackTrace(workflow);
+        output.StackTrace(workflow.StackTrace);
     }
 
-    private static TextTable StepsOf(JsonElement workflow)
+    private static TextTable StepsOf(WorkflowDetail workflow)
     {
         var table = new TextTable(">Step", "Kind", "Name", "Started", "Ended", "Data or error");
-        foreach (var step in workflow.List("history"))
+        foreach (var step in workflow.History)
         {
             table.Add(
-                step.Number("step") > 0 || step.Text("kind") == "start" ? step.Text("step") : null,
-                step.Text("kind"),
-                new(step.Text("name"), Tone.Strong),
-                Units.Time(step.Time("startedAt")),
-                Units.Time(step.Time("endedAt")),
-                step.Text("error") is { } error ? new Phrase(error, Tone.Warning) : DataOf(step)
+                step.Step > 0 || step.Kind == "start" ? $"{step.Step}" : null,
+                step.Kind,
+                new(step.Name, Tone.Strong),
+                Units.Time(step.StartedAt),
+                Units.Time(step.EndedAt),
+                step.Error is { } error ? new Phrase(error, Tone.Warning) : DataOf(step)
             );
         }
 
@@ -321,8 +331,8 @@ internal static class WorkflowsCommand
     /// Returns a step's result, or its input if it has no result. Long values are truncated. Null if
     /// the step has neither.
     /// </summary>
-    private static string? DataOf(JsonElement step) =>
-        (step.Member("result") ?? step.Member("input"))?.GetRawText() switch
+    private static string? DataOf(WorkflowStepInfo step) =>
+        (step.Result ?? step.Input)?.ToString() switch
         {
             { Length: > MaxDataLength } text => $"{text[..MaxDataLength]}...",
             var text => text,

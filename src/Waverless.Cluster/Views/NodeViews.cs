@@ -1,12 +1,10 @@
 using System.Collections.Frozen;
 using System.Globalization;
-using System.Text.Json;
 using Google.Protobuf;
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Kv;
-using Waverless.Views;
 
 namespace Waverless.Cluster.Views;
 
@@ -58,8 +56,8 @@ internal sealed class NodeViews
             return Unknown(wanted);
         }
 
-        return view.Merge is { } merge
-            ? await ReadAllAsync(view, merge, nodes, query, ct)
+        return view is IMergedView merged
+            ? await ReadAllAsync(merged, nodes, query, ct)
             : await ReadOneAsync(view, wanted is null or "all" ? _self : nodes[0], query, ct);
     }
 
@@ -69,11 +67,11 @@ internal sealed class NodeViews
     /// Reads the value of a node. Throws a <see cref="StorageException"/> if another node does not
     /// respond.
     /// </param>
-    /// <param name="write">Writes the properties of the merged object.</param>
+    /// <param name="merge">Merges the values. Also receives the nodes that did not respond.</param>
     public async ValueTask<ViewResponse> ReadAsync<T>(
         string? wanted,
         Func<NodeId, ValueTask<T>> read,
-        Action<IReadOnlyList<(NodeId Node, T Value)>, Utf8JsonWriter> write
+        Func<IReadOnlyList<(NodeId Node, T Value)>, uint[]?, ViewResponse> merge
     )
     {
         if (NodesOf(wanted) is not { } nodes)
@@ -98,11 +96,7 @@ internal sealed class NodeViews
 
         return told.Count == 0
             ? ViewResponse.Error(ViewResponse.NodeUnresponsive, silent[0].Why)
-            : ViewResponse.Of(json =>
-            {
-                write(told, json);
-                WriteSilent(json, silent.Select(item => item.Node).Concat(SkippedNodes(wanted)));
-            });
+            : merge(told, IdsOf(silent.Select(item => item.Node).Concat(SkippedNodes(wanted))));
     }
 
     /// <summary>Reads a view of this node at the request of another node.</summary>
@@ -210,8 +204,7 @@ internal sealed class NodeViews
     }
 
     private async ValueTask<ViewResponse> ReadAllAsync(
-        INodeView view,
-        IViewMerge merge,
+        IMergedView view,
         NodeId[] nodes,
         ViewQuery query,
         CancellationToken ct
@@ -242,27 +235,12 @@ internal sealed class NodeViews
             return answers.First(answer => answer.Code is not null);
         }
 
-        var documents = told.ConvertAll(pair => JsonDocument.Parse(pair.Second.Json));
-        try
-        {
-            var read = told.Zip(documents, (pair, json) => (pair.First, json.RootElement)).ToList();
-            return ViewResponse.Of(json =>
-            {
-                merge.Write(read, query, json);
-                WriteSilent(
-                    json,
-                    nodes
-                        .Zip(answers)
-                        .Where(pair => pair.Second.Code == ViewResponse.NodeUnresponsive)
-                        .Select(pair => pair.First)
-                        .Concat(merge.ReportsDownNodes ? [] : SkippedNodes(query[NodeArgument]))
-                );
-            });
-        }
-        finally
-        {
-            documents.ForEach(document => document.Dispose());
-        }
+        var silent = nodes
+            .Zip(answers)
+            .Where(pair => pair.Second.Code == ViewResponse.NodeUnresponsive)
+            .Select(pair => pair.First)
+            .Concat(view.ReportsDownNodes ? [] : SkippedNodes(query[NodeArgument]));
+        return view.Merge(told, query, IdsOf(silent));
     }
 
     /// <summary>
@@ -284,14 +262,6 @@ internal sealed class NodeViews
             $"'node' is '{node}'; expected the id of a node of this cluster, or 'all'."
         );
 
-    private static void WriteSilent(Utf8JsonWriter json, IEnumerable<NodeId> nodes)
-    {
-        var silent = nodes.Distinct().OrderBy(id => id.Value).ToList();
-        if (silent.Count > 0)
-        {
-            json.WriteStartArray("silent");
-            silent.ForEach(node => json.WriteNumberValue(node.Value));
-            json.WriteEndArray();
-        }
-    }
+    private static uint[]? IdsOf(IEnumerable<NodeId> nodes) =>
+        nodes.Select(node => node.Value).Distinct().Order().ToArray() is [_, ..] ids ? ids : null;
 }

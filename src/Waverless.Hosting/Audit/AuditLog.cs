@@ -1,8 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Waverless.Hosting.Views;
-using Waverless.Views;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Hosting.Audit;
 
@@ -20,9 +19,6 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
     /// are truncated.
     /// </summary>
     public const int TargetCharsMax = 512;
-
-    /// <summary>JSON property that identifies an entry. Ids increase with time.</summary>
-    public const string Id = "id";
 
     private readonly Lock _lock = new();
     private long _count;
@@ -51,14 +47,14 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
     }
 
     /// <summary>Returns all stored entries, newest first.</summary>
-    public List<JsonElement> Read()
+    public List<AuditEntryInfo> Read()
     {
         lock (_lock)
         {
             var lines = new[] { OlderFile, File }
                 .Where(System.IO.File.Exists)
                 .SelectMany(System.IO.File.ReadAllLines);
-            return [.. lines.Select(Decode).OfType<JsonElement>().Reverse()];
+            return [.. lines.Select(Decode).OfType<AuditEntryInfo>().Reverse()];
         }
     }
 
@@ -66,12 +62,12 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
     /// Parses an entry. Returns null for a line that is incomplete because the process ended while
     /// writing it.
     /// </summary>
-    private static JsonElement? Decode(string line)
+    private static AuditEntryInfo? Decode(string line)
     {
         try
         {
-            using var json = JsonDocument.Parse(line);
-            return json.RootElement.TryGetProperty(Id, out _) ? json.RootElement.Clone() : null;
+            var entry = ApiJson.Read<AuditEntryInfo>(Encoding.UTF8.GetBytes(line));
+            return entry.Id.Length > 0 ? entry : null;
         }
         catch (JsonException)
         {
@@ -105,16 +101,16 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
         var now = time.GetUtcNow();
         _count++;
         var target = entry.Target;
-        var json = ViewResponse.Of(json =>
-        {
-            json.WriteString(Id, $"{now.ToUnixTimeMilliseconds():D14}-{_count:D8}");
-            json.WriteString("time", NodeDetails.Utc(now));
-            json.WriteString("who", entry.Actor);
-            json.WriteString("from", entry.ClientAddress);
-            json.WriteString("action", entry.Action);
-            json.WriteString("target", target[..Math.Min(target.Length, TargetCharsMax)]);
-            json.WriteNumber("status", entry.Status);
-        });
-        return [.. json.Json.Span, .. Encoding.UTF8.GetBytes("\n")];
+        var line = new AuditEntryInfo(
+            Node: 0,
+            $"{now.ToUnixTimeMilliseconds():D14}-{_count:D8}",
+            now,
+            entry.Actor,
+            entry.ClientAddress,
+            entry.Action,
+            target[..Math.Min(target.Length, TargetCharsMax)],
+            entry.Status
+        );
+        return [.. ApiJson.Write(line).Span, (byte)'\n'];
     }
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Hosting.Checks;
 
@@ -32,19 +32,6 @@ internal sealed record Finding(string Name, FindingStatus Status, string Descrip
     /// <summary>Suggested fix. Null if none is needed.</summary>
     public string? Fix { get; init; }
 
-    public void Write(Utf8JsonWriter json)
-    {
-        json.WriteString("name", Name);
-        json.WriteString("status", Status.ToString().ToLowerInvariant());
-        json.WriteString("found", Description);
-        if (Impact is not null)
-        {
-            json.WriteString("means", Impact);
-        }
-
-        if (Fix is not null)
-        {
-            json.WriteString("fix", Fix);
-        }
-    }
+    public CheckInfo ToCheck() =>
+        new(Node: null, Name, Status.ToString().ToLowerInvariant(), Description, Impact, Fix);
 }

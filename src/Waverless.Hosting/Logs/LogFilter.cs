@@ -1,7 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
-using Waverless.Hosting.Views;
-using Waverless.Views;
+using Waverless.Cluster.Views;
 
 namespace Waverless.Hosting.Logs;
 
@@ -42,7 +41,7 @@ internal sealed record LogFilter(string? App, string? Function, string? Text, Lo
         }
 
         DateTimeOffset? since = null;
-        if (query["since"] is { } moment && !MergedLogs.IsPosition(moment))
+        if (query["since"] is { } moment && !LogPosition.IsPosition(moment))
         {
             if (
                 !DateTimeOffset.TryParse(

@@ -1,6 +1,6 @@
-using System.Text.Json;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Audit;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -8,46 +8,22 @@ namespace Waverless.Hosting.Views;
 /// View <c>audit</c>: the changes made through the management API, with the user who made them,
 /// newest first.
 /// </summary>
-internal sealed class AuditView(AuditLog log) : INodeView
+internal sealed class AuditView(AuditLog log)
+    : MergedView<AuditList, AuditList>("audit", isPaged: true)
 {
-    private const string Entries = "entries";
-
-    private static readonly MergedList Merged = new(Entries, AuditLog.Id, isDescending: true);
-
-    public string Name => "audit";
-
-    public IViewMerge? Merge => Merged;
-
-    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override ValueTask<ViewResult<AuditList>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
-        if (ViewPage.Read(query, out var page) is { } refused)
-        {
-            return new(refused);
-        }
-
-        var rest = log.Read()
-            .Where(entry =>
-                page.After is null || string.CompareOrdinal(IdOf(entry), page.After) < 0
-            )
-            .Take(page.Limit + 1)
-            .ToList();
-        return new(
-            ViewResponse.Of(json =>
-            {
-                json.WriteStartArray(Entries);
-                foreach (var entry in rest.Take(page.Limit))
-                {
-                    entry.WriteTo(json);
-                }
-
-                json.WriteEndArray();
-                if (rest.Count > page.Limit)
-                {
-                    json.WriteString("next", IdOf(rest[page.Limit - 1]));
-                }
-            })
-        );
+        var (page, next) = ViewPage.Of(query).Take(log.Read(), one => one.Id, isDescending: true);
+        return new(new AuditList(page, next));
     }
 
-    private static string IdOf(JsonElement entry) => entry.GetProperty(AuditLog.Id).GetString()!;
+    protected override AuditList Merge(Reports<AuditList> reports, ViewQuery query)
+    {
+        var all = reports.Collect(report => report.Entries, (one, id) => one with { Node = id });
+        var (page, next) = reports.Page(query, all, one => one.Id, isDescending: true);
+        return new(page, next);
+    }
 }

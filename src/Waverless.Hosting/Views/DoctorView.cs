@@ -1,7 +1,6 @@
-using System.Text.Json;
-using Waverless.Cluster;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -14,84 +13,37 @@ internal sealed class DoctorView(
     NodeChecks node,
     WorkflowProblems workflows,
     TimeProvider time
-) : INodeView, IViewMerge
+) : MergedView<ChecksReport, CheckList>("doctor")
 {
-    private const string Checks = "checks";
-    private const string Now = "now";
-    private const string Version = "version";
     private static readonly TimeSpan SkewMax = TimeSpan.FromSeconds(2);
 
-    public string Name => "doctor";
-
-    public IViewMerge? Merge => this;
-
-    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override async ValueTask<ViewResult<ChecksReport>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
         var findings = machine
             .RunAll()
             .Concat(node.RunAll())
             .Append(await workflows.CheckAsync(ct));
-        return ViewResponse.Of(json =>
-        {
-            json.WriteStartArray(Checks);
-            foreach (var finding in findings.OfType<Finding>())
-            {
-                Write(json, finding);
-            }
-
-            json.WriteEndArray();
-            json.WriteString(Version, NodeDetails.Version);
-            json.WriteString(Now, time.GetUtcNow());
-        });
+        var checks = findings.OfType<Finding>().Select(finding => finding.ToCheck());
+        return new ChecksReport([.. checks], NodeDetails.Version, time.GetUtcNow());
     }
 
-    public void Write(
-        IReadOnlyList<(NodeId Node, JsonElement Answer)> answers,
-        ViewQuery query,
-        Utf8JsonWriter json
-    )
+    protected override CheckList Merge(Reports<ChecksReport> reports, ViewQuery query)
     {
-        json.WriteStartArray(Checks);
-        foreach (var (node, answer) in answers)
-        {
-            foreach (var finding in answer.GetProperty(Checks).EnumerateArray())
-            {
-                json.WriteStartObject();
-                json.WriteNumber("node", node.Value);
-                foreach (var member in finding.EnumerateObject())
-                {
-                    member.WriteTo(json);
-                }
-
-                json.WriteEndObject();
-            }
-        }
-
-        if (answers.Count > 1)
-        {
-            Write(json, CheckClocks(answers));
-            Write(json, CheckVersions(answers));
-        }
-
-        json.WriteEndArray();
-    }
-
-    private static void Write(Utf8JsonWriter json, Finding finding)
-    {
-        json.WriteStartObject();
-        finding.Write(json);
-        json.WriteEndObject();
+        var own = reports.Collect(report => report.Checks, (one, id) => one with { Node = id });
+        Finding[] compared =
+            reports.Count > 1 ? [CheckClocks(reports), CheckVersions(reports)] : [];
+        return new([.. own, .. compared.Select(finding => finding.ToCheck())]);
     }
 
     /// <summary>
     /// Compares the times that the nodes reported. All nodes were queried at about the same time.
     /// </summary>
-    private static Finding CheckClocks(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
+    private static Finding CheckClocks(Reports<ChecksReport> reports)
     {
-        var times = answers
-            .Select(answer => answer.Answer.GetProperty(Now).GetDateTimeOffset())
-            .ToList();
-        var skew = times.Max() - times.Min();
+        var skew = reports.Max(report => report.Now) - reports.Min(report => report.Now);
         var found = $"The clocks of the nodes differ by at most {skew.TotalMilliseconds:0} ms.";
         return skew < SkewMax
             ? new Finding("clock", FindingStatus.Ok, found)
@@ -103,13 +55,9 @@ internal sealed class DoctorView(
             };
     }
 
-    private static Finding CheckVersions(IReadOnlyList<(NodeId Node, JsonElement Answer)> answers)
+    private static Finding CheckVersions(Reports<ChecksReport> reports)
     {
-        var versions = answers
-            .Select(answer => answer.Answer.GetProperty(Version).GetString())
-            .Distinct()
-            .Order()
-            .ToList();
+        var versions = reports.Select(report => report.Version).Distinct().Order().ToList();
         return versions.Count == 1
             ? new Finding("versions", FindingStatus.Ok, $"All nodes run {versions[0]}.")
             : new Finding("versions", FindingStatus.Warning, string.Join(", ", versions))

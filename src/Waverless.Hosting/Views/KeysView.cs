@@ -1,44 +1,46 @@
 using Waverless.Cluster;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Maintenance;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>View <c>kv</c>: number and size of the keys of each app.</summary>
-internal sealed class KeysView(Node node, IStoreMaintenance maintenance) : INodeView
+internal sealed class KeysView(Node node, IStoreMaintenance maintenance)
+    : MergedView<KvAppList, KvAppList>("kv", isPaged: true)
 {
-    private static readonly MergedNames Merged = new("apps", "app");
-
-    public string Name => "kv";
-
-    public IViewMerge? Merge => Merged;
-
-    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override async ValueTask<ViewResult<KvAppList>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
-        if (ViewPage.Read(query, out var page) is { } refused)
-        {
-            return refused;
-        }
-
         var statistics = await maintenance.GetStatisticsAsync(ct);
         var kept = statistics
             .Partitions.Where(one => node.Cluster?.Homes.IsServed(one.Id) != false)
             .ToLookup(one => one.Id.App, one => one.Keys);
-        return ViewResponse.Of(json =>
-            page.Write(
-                json,
-                "apps",
-                node.Catalog.Current.Apps.Values,
-                app => app.Manifest.Name,
-                app =>
-                {
-                    json.WriteString("app", app.Manifest.Name);
-                    json.WriteNumber("partitions", app.Manifest.Partitions);
-                    json.WriteNumber("keys", kept[app.Manifest.Name].Sum(keys => keys.Count));
-                    json.WriteNumber("bytes", kept[app.Manifest.Name].Sum(keys => keys.Bytes));
-                }
-            )
-        );
+        var all = node.Catalog.Current.Apps.Values.Select(app => new KvAppInfo(
+            app.Manifest.Name,
+            app.Manifest.Partitions,
+            kept[app.Manifest.Name].Sum(keys => keys.Count),
+            kept[app.Manifest.Name].Sum(keys => keys.Bytes)
+        ));
+        var (page, next) = ViewPage.Of(query).Take(all, app => app.App);
+        return new KvAppList(page, next);
+    }
+
+    protected override KvAppList Merge(Reports<KvAppList> reports, ViewQuery query)
+    {
+        var all = reports
+            .SelectMany(report => report.Apps)
+            .GroupBy(app => app.App)
+            .Select(same => new KvAppInfo(
+                same.Key,
+                same.First().Partitions,
+                same.Sum(app => app.Keys),
+                same.Sum(app => app.Bytes)
+            ));
+        var (page, next) = reports.Page(query, all, app => app.App);
+        return new(page, next);
     }
 }

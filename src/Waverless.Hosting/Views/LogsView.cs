@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Text.Json;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Logs;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -11,25 +11,22 @@ namespace Waverless.Hosting.Views;
 /// <c>position</c> of the previous response as <c>since</c> and receives the entries after it.
 /// <c>since</c> can also be a time.
 /// </summary>
-internal sealed class LogsView(Node node, LogRing ring) : INodeView
+internal sealed class LogsView(Node node, LogRing ring)
+    : MergedView<LogsReport, LogLineList>("logs", isPaged: true)
 {
-    public string Name => "logs";
-
-    public IViewMerge? Merge => MergedLogs.Instance;
-
-    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override ValueTask<ViewResult<LogsReport>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
-        if (ViewPage.Read(query, out var page) is { } refused)
-        {
-            return new(refused);
-        }
+        var page = ViewPage.Of(query);
 
         if (LogFilter.Read(query, out var problem) is not { } filter)
         {
             return new(ViewResponse.Error(ViewResponse.BadRequest, problem));
         }
 
-        var since = MergedLogs.PositionOf(query["since"], node.Id.Value);
+        var since = LogPosition.OfNode(query["since"], node.Id.Value);
         var last = ring.Last;
         var lines = ring.After(since ?? 0).Where(filter.Matches).ToList();
         if (since is not null && lines.Count > page.Limit)
@@ -38,53 +35,41 @@ internal sealed class LogsView(Node node, LogRing ring) : INodeView
             last = lines[^1].Number;
         }
 
-        return new(ViewResponse.Of(json => Write(json, lines.TakeLast(page.Limit), last)));
+        return new(new LogsReport([.. lines.TakeLast(page.Limit).Select(Describe)], last));
     }
 
-    private void Write(Utf8JsonWriter json, IEnumerable<LogLine> lines, long last)
+    protected override LogLineList Merge(Reports<LogsReport> reports, ViewQuery query)
     {
-        json.WriteStartArray(MergedLogs.Lines);
-        foreach (var line in lines)
-        {
-            json.WriteStartObject();
-            Write(json, line);
-            json.WriteEndObject();
-        }
+        var all = reports
+            .Collect(report => report.Lines, (line, id) => line with { Node = id })
+            .OrderBy(line => line.Time.Text, StringComparer.Ordinal);
 
-        json.WriteEndArray();
-        json.WriteNumber(MergedLogs.Last, last);
+        // Do not truncate the list for a client that follows the log. Its next request starts after
+        // all of these entries, so the client would never receive the omitted ones.
+        var shown = LogPosition.IsPosition(query["since"])
+            ? all
+            : all.TakeLast(ViewPage.Of(query).Limit);
+        var positions = reports.ByNode.Select(one => $"{one.Node}:{one.Report.Last}");
+        return new([.. shown], string.Join(',', positions));
     }
 
-    private void Write(Utf8JsonWriter json, LogLine line)
+    private LogLineInfo Describe(LogLine line)
     {
-        json.WriteString(MergedLogs.Time, NodeDetails.Utc(line.Time));
-        json.WriteString("level", line.Level.ToString().ToLower(CultureInfo.InvariantCulture));
-        if (LogFilter.WriterOf(line) is var (app, function))
-        {
-            json.WriteString("app", app);
-            WriteIfAny(json, "function", function is null ? null : $"{app}/{function}");
-        }
-
-        if (line.Invocation is { } number)
-        {
-            json.WriteString(
-                "invocation",
-                node.Runner.History?.IdOf(number).ToString()
+        var writer = LogFilter.WriterOf(line);
+        return new(
+            Node: 0,
+            line.Time,
+            line.Level.ToString().ToLowerInvariant(),
+            writer?.App,
+            writer is (var app, { } function) ? $"{app}/{function}" : null,
+            line.Invocation is { } number
+                ? node.Runner.History?.IdOf(number).ToString()
                     ?? number.ToString(CultureInfo.InvariantCulture)
-            );
-        }
-
-        WriteIfAny(json, "trace", line.Trace);
-        json.WriteString("category", line.Category);
-        json.WriteString("text", line.Text);
-        WriteIfAny(json, "exception", line.Exception);
-    }
-
-    private static void WriteIfAny(Utf8JsonWriter json, string name, string? text)
-    {
-        if (text is not null)
-        {
-            json.WriteString(name, text);
-        }
+                : null,
+            line.Trace,
+            line.Category,
+            line.Text,
+            line.Exception
+        );
     }
 }

@@ -1,4 +1,5 @@
 using Waverless.Cluster;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Health;
 using Waverless.Kv;
 using Waverless.Nodes;

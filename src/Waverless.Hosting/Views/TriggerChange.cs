@@ -1,7 +1,8 @@
 using System.Globalization;
 using Waverless.Cluster;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -10,7 +11,8 @@ namespace Waverless.Hosting.Views;
 /// resume command. Repeating a request has no further effect.
 /// </summary>
 /// <remarks>This view changes the node's state, so only other nodes can request it.</remarks>
-internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
+internal sealed class TriggerChange(Node node, TimeProvider time)
+    : MergedView<TriggersReport, TriggersInfo>(ViewName)
 {
     public const string ViewName = "triggers/change";
 
@@ -30,11 +32,7 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     /// </summary>
     private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(5);
 
-    public string Name => ViewName;
-
-    public bool IsPublic => false;
-
-    public IViewMerge? Merge { get; } = new TriggersView(node);
+    public override bool IsPublic => false;
 
     /// <summary>Returns a query that pauses or resumes the triggers of one node.</summary>
     public static ViewQuery ForNode(ViewQuery query, bool pause) => query.With(Pause, $"{pause}");
@@ -46,7 +44,10 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
     /// </summary>
     public static ViewQuery ForCluster(ulong said) => ViewQuery.Empty.With(Revision, $"{said}");
 
-    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override async ValueTask<ViewResult<TriggersReport>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
         if (bool.TryParse(query[Pause], out var pause))
         {
@@ -70,6 +71,9 @@ internal sealed class TriggerChange(Node node, TimeProvider time) : INodeView
             }
         }
 
-        return TriggersView.GetState(node);
+        return new TriggersReport(node.Triggers.ArePaused);
     }
+
+    protected override TriggersInfo Merge(Reports<TriggersReport> reports, ViewQuery query) =>
+        TriggersView.Merge(reports);
 }

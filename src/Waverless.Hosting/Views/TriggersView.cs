@@ -1,46 +1,25 @@
-using System.Text.Json;
-using Waverless.Cluster;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>View <c>triggers</c>: whether triggers are paused, for each node.</summary>
-internal sealed class TriggersView(Node node) : INodeView, IViewMerge
+internal sealed class TriggersView(Node node) : MergedView<TriggersReport, TriggersInfo>(ViewName)
 {
     public const string ViewName = "triggers";
 
-    private const string Paused = "paused";
+    public static TriggersInfo Merge(Reports<TriggersReport> reports) =>
+        new(
+            reports.Any(report => report.Paused),
+            [.. reports.ByNode.Select(one => new NodeTriggersInfo(one.Node, one.Report.Paused))]
+        );
 
-    public string Name => ViewName;
-
-    public IViewMerge? Merge => this;
-
-    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
-        ValueTask.FromResult(GetState(node));
-
-    /// <summary>Returns whether the triggers of a node are paused.</summary>
-    public static ViewResponse GetState(Node node) =>
-        ViewResponse.Of(json => json.WriteBoolean(Paused, node.Triggers.ArePaused));
-
-    public void Write(
-        IReadOnlyList<(NodeId Node, JsonElement Answer)> answers,
+    protected override ValueTask<ViewResult<TriggersReport>> ReportAsync(
         ViewQuery query,
-        Utf8JsonWriter json
-    )
-    {
-        json.WriteBoolean(Paused, answers.Any(answer => IsPaused(answer.Answer)));
-        json.WriteStartArray("nodes");
-        foreach (var (id, answer) in answers)
-        {
-            json.WriteStartObject();
-            json.WriteNumber("node", id.Value);
-            json.WriteBoolean(Paused, IsPaused(answer));
-            json.WriteEndObject();
-        }
+        CancellationToken ct
+    ) => new(new TriggersReport(node.Triggers.ArePaused));
 
-        json.WriteEndArray();
-    }
-
-    private static bool IsPaused(JsonElement answer) => answer.GetProperty(Paused).GetBoolean();
+    protected override TriggersInfo Merge(Reports<TriggersReport> reports, ViewQuery query) =>
+        Merge(reports);
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Waverless.Hosting.Audit;
@@ -15,7 +14,7 @@ public sealed class AuditLogTests : IDisposable
         File.AppendAllText(Path.Combine(_folder, "audit.jsonl"), "{\"id\":\"000");
         var log = Open();
         log.Add(new AuditEntry("bob", "::1", "POST x", "two", 200));
-        Assert.Equal(["two", "one"], log.Read().Select(entry => Text(entry, "target")));
+        Assert.Equal(["two", "one"], log.Read().Select(entry => entry.Target));
     }
 
     [Fact]
@@ -30,9 +29,9 @@ public sealed class AuditLogTests : IDisposable
         }
 
         var kept = log.Read();
-        Assert.Equal($"{count - 1}", Text(kept[0], "who"));
+        Assert.Equal($"{count - 1}", kept[0].Who);
         Assert.InRange(kept.Count, 1_000, count - 1_000);
-        Assert.Equal(AuditLog.TargetCharsMax, Text(kept[0], "target").Length);
+        Assert.Equal(AuditLog.TargetCharsMax, kept[0].Target.Length);
         Assert.All(
             Directory.GetFiles(_folder, "audit*"),
             file => Assert.InRange(new FileInfo(file).Length, 1, AuditLog.FileBytesMax + 1_024)
@@ -52,7 +51,4 @@ public sealed class AuditLogTests : IDisposable
             TimeProvider.System,
             NullLogger<AuditLog>.Instance
         );
-
-    private static string Text(JsonElement entry, string name) =>
-        entry.GetProperty(name).GetString()!;
 }

@@ -5,7 +5,6 @@ using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Checks;
 

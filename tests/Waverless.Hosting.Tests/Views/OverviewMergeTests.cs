@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using Waverless.Cluster;
-using Waverless.Views;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Hosting.Views;
 
@@ -61,15 +63,15 @@ public sealed class OverviewMergeTests
             {"severity":"{{severity}}","code":"{{code}}","text":"x","app":"{{app}}","count":{{count}}}
             """;
 
-    private static (NodeId, JsonElement) Answer(
+    private static (NodeId, ViewResponse) Answer(
         uint node,
         string version,
         params string[] concerns
     ) =>
         (
             new NodeId(node),
-            JsonDocument
-                .Parse(
+            new(
+                Encoding.UTF8.GetBytes(
                     $$"""
                     {"self":{"node":{{node}},"state":"alive","version":"{{version}}"},
                      "apps":3,"functionCount":4,"deadLetters":0,"parked":0,"backlog":1,
@@ -77,13 +79,13 @@ public sealed class OverviewMergeTests
                      "attention":[{{string.Join(',', concerns)}}]}
                     """
                 )
-                .RootElement
+            )
         );
 
-    private static JsonElement Merge(params (NodeId, JsonElement)[] answers)
+    private static JsonElement Merge(params (NodeId, ViewResponse)[] answers)
     {
         var merge = new OverviewMerge(null, TimeProvider.System);
-        var merged = ViewResponse.Of(json => merge.Write(answers, ViewQuery.Empty, json));
+        var merged = ApiJson.ResponseOf(merge.Merge(new(answers)));
         return JsonDocument.Parse(merged.Json).RootElement;
     }
 }

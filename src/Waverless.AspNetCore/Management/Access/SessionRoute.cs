@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 
 namespace Waverless.AspNetCore.Management;
@@ -18,16 +19,13 @@ internal sealed class SessionRoute(NodeAccess node)
     private Task HandleAsync(HttpContext context)
     {
         var caller = Caller.Of(context);
-        return ManagementResponse.WriteAsync(
-            context,
-            json =>
-            {
-                json.WriteString("name", caller.Name);
-                json.WriteString("role", caller.Role.ToString().ToLowerInvariant());
-                json.WriteNumber("node", node.Id.Value);
-                json.WriteString("version", NodeDetails.Version);
-                json.WriteBoolean("clustered", node.Cluster is not null);
-            }
+        var session = new SessionInfo(
+            caller.Name,
+            caller.Role.ToString().ToLowerInvariant(),
+            node.Id.Value,
+            NodeDetails.Version,
+            Clustered: node.Cluster is not null
         );
+        return ManagementResponse.WriteAsync(context, session);
     }
 }

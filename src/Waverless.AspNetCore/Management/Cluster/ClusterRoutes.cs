@@ -1,8 +1,14 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster;
+using Waverless.Cluster.Membership;
+using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -34,8 +40,29 @@ internal sealed class ClusterRoutes(NodeAccess node)
                         + "'Waverless:ClusterFile' or 'Waverless:Nodes'."
                 );
 
-    private static Task GetMembersAsync(HttpContext context, ClusterMember cluster) =>
-        ManagementResponse.WriteAsync(context, json => MembersJson.Write(json, cluster));
+    private static Task GetMembersAsync(HttpContext context, ClusterMember cluster)
+    {
+        var (current, work) = (cluster.Members.Current, cluster.View);
+        var members = current.Members.Select(member => new ClusterMemberInfo(
+            member.Id.Value,
+            MembershipMetrics.Name(member.State),
+            member.Since,
+            $"{member.Profile.Address.Host}:{member.Profile.Address.Port}",
+            member.Profile.HttpAddress,
+            NodeDetails.NamesOf(member.Profile.Roles),
+            member.Profile.Weight,
+            [.. member.Profile.Tags],
+            member.Boot.ToString(CultureInfo.InvariantCulture),
+            member.Incarnation,
+            member.AcceptsWork,
+            cluster.Homes.Map.ShardCountOf(member.Id),
+            work.IndexOf(member.Id) is >= 0 and var i && work.Nodes[i] is { Report: > 0 } load
+                ? new(load.Active, load.Queued, load.Slots, load.BacklogMs, load.Cpu)
+                : null
+        ));
+        var response = new MembersInfo(cluster.Self.Value, current.Epoch, [.. members]);
+        return ManagementResponse.WriteAsync(context, response);
+    }
 
     private Task GetPlacementAsync(HttpContext context, ClusterMember cluster)
     {
@@ -44,9 +71,24 @@ internal sealed class ClusterRoutes(NodeAccess node)
             .Catalog.Apps.Values.Select(app => app.Manifest)
             .Where(app => wanted.Length == 0 || app.Name == wanted)
             .OrderBy(app => app.Name, StringComparer.Ordinal);
-        return ManagementResponse.WriteAsync(
-            context,
-            json => PlacementJson.Write(json, cluster, apps)
+        var map = cluster.Homes.Map;
+        var partitions = apps.SelectMany(app =>
+                Enumerable.Range(0, app.Partitions).Select(i => new PartitionId(app.Name, i))
+            )
+            .ToLookup(
+                one => cluster.Homes.HomeOf(one, map),
+                one => new PlacedPartitionInfo(one.App, one.Number, Shards.Of(one))
+            );
+        var owners = map
+            .Homes.CountBy(owner => owner)
+            .Select(one => new OwnerInfo(one.Key.Value, one.Value, [.. partitions[one.Key]]));
+        var placement = new PlacementInfo(
+            map.Epoch,
+            Shards.Count,
+            cluster.Moves?.PendingShards ?? 0,
+            cluster.Homes.Coordinator.Value,
+            [.. owners.OrderBy(owner => owner.Node)]
         );
+        return ManagementResponse.WriteAsync(context, placement);
     }
 }

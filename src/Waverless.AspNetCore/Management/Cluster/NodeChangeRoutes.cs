@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Joining;
 
@@ -68,11 +69,7 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
         await node.Nodes.LeaveAsync(leaving, context.RequestAborted);
         await ManagementResponse.WriteAsync(
             context,
-            json =>
-            {
-                json.WriteNumber("node", (leaving ?? node.Cluster!.Self).Value);
-                json.WriteString("state", "left");
-            }
+            new LeaveResult((leaving ?? node.Cluster!.Self).Value, "left")
         );
     }
 
@@ -100,13 +97,12 @@ internal sealed class NodeChangeRoutes(NodeAccess node)
         var invitation = await node.Nodes.InviteAsync(lifetime, context.RequestAborted);
         await ManagementResponse.WriteAsync(
             context,
-            json =>
-            {
-                json.WriteString("token", invitation.Token);
-                json.WriteString("address", invitation.Address);
-                json.WriteNumber("node", invitation.Node.Value);
-                json.WriteString("expires", invitation.ExpiresAt);
-            }
+            new JoinTokenInfo(
+                invitation.Token,
+                invitation.Address,
+                invitation.Node.Value,
+                invitation.ExpiresAt
+            )
         );
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -12,11 +13,7 @@ internal static class CommitResponse
     {
         if (result.IsCommitted)
         {
-            var number = result.Revision.Number;
-            return ManagementResponse.WriteAsync(
-                context,
-                json => json.WriteNumber("revision", number)
-            );
+            return ManagementResponse.WriteAsync(context, new WriteResult(result.Revision.Number));
         }
 
         var kind = result switch

@@ -1,11 +1,11 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Problems;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Management.Keys;
 
@@ -88,49 +88,41 @@ internal sealed class KeyListRoute(NodeAccess node)
             at = (at.Partition + 1, null);
         }
 
-        var blobs = await ReadBlobHeadersAsync(app, at.Partition, found, context.RequestAborted);
-        await ManagementResponse.WriteAsync(
-            context,
-            json =>
-            {
-                json.WriteStartArray("entries");
-                foreach (var entry in found.Entries)
-                {
-                    Write(json, entry, at.Partition, blobs);
-                }
+        var entries = new List<KvEntryInfo>();
+        foreach (var entry in found.Entries)
+        {
+            entries.Add(await DescribeAsync(new(app, at.Partition), entry, context.RequestAborted));
+        }
 
-                json.WriteEndArray();
-                if (found.Continuation is { } token)
-                {
-                    json.WriteString("next", $"{at.Partition}.{token}");
-                }
-                else if (at.Partition < last)
-                {
-                    json.WriteString("next", $"{at.Partition + 1}.");
-                }
-            }
-        );
+        var next =
+            found.Continuation is { } token ? $"{at.Partition}.{token}"
+            : at.Partition < last ? $"{at.Partition + 1}."
+            : null;
+        await ManagementResponse.WriteAsync(context, new KvEntryList([.. entries], next));
     }
 
-    /// <summary>Reads the content types and names of all blobs on a page.</summary>
-    private async ValueTask<Dictionary<KvKey, BlobHeaders>> ReadBlobHeadersAsync(
-        string app,
-        int partition,
-        KvScanPage page,
+    private async ValueTask<KvEntryInfo> DescribeAsync(
+        PartitionId partition,
+        KvEntry entry,
         CancellationToken ct
     )
     {
-        var headers = new Dictionary<KvKey, BlobHeaders>();
-        foreach (var entry in page.Entries)
-        {
-            if (BlobDescriptor.Decode(entry.Value.Span) is { } blob)
-            {
-                var place = new PartitionId(app, partition);
-                headers[entry.Key] = await BlobHeaders.ReadAsync(node.Engine, place, blob, ct);
-            }
-        }
-
-        return headers;
+        var blob = BlobDescriptor.Decode(entry.Value.Span);
+        BlobHeaders? headers = blob is { } stored
+            ? await BlobHeaders.ReadAsync(node.Engine, partition, stored, ct)
+            : null;
+        return new(
+            UserData.TextOf(entry.Key.Span),
+            UserData.BinaryOf(entry.Key.Span),
+            partition.Number,
+            blob?.Length ?? entry.Value.Length,
+            entry.Number,
+            Timestamp.OfDeadline(entry.DeadlineMs),
+            blob is null ? ValuePreview.Of(entry.Value.Span) : null,
+            Blob: blob is null ? null : true,
+            headers?.ContentType,
+            headers?.FileName
+        );
     }
 
     private static bool TryParseCursor(
@@ -143,46 +135,5 @@ internal sealed class KeyListRoute(NodeAccess node)
         var partition = dot < 0 ? null : KeyLocation.PartitionOf(after[..dot]);
         at = (partition ?? 0, after.Length == dot + 1 ? null : after[(dot + 1)..]);
         return partition <= last;
-    }
-
-    private static void Write(
-        Utf8JsonWriter json,
-        in KvEntry entry,
-        int partition,
-        Dictionary<KvKey, BlobHeaders> blobs
-    )
-    {
-        var blob = BlobDescriptor.Decode(entry.Value.Span);
-        json.WriteStartObject();
-        KeyJson.Write(json, entry.Key.Span);
-        json.WriteNumber("partition", partition);
-        json.WriteNumber("bytes", blob?.Length ?? entry.Value.Length);
-        json.WriteNumber("revision", entry.Number);
-        if (entry.DeadlineMs > 0)
-        {
-            var expires = DateTimeOffset.FromUnixTimeMilliseconds(entry.DeadlineMs);
-            json.WriteString("expires", NodeDetails.Utc(expires));
-        }
-
-        if (blob is null)
-        {
-            KeyJson.WritePreview(json, entry.Value.Span);
-        }
-        else
-        {
-            json.WriteBoolean("blob", true);
-            var headers = blobs[entry.Key];
-            if (headers.ContentType is { } type)
-            {
-                json.WriteString("contentType", type);
-            }
-
-            if (headers.FileName is { } name)
-            {
-                json.WriteString("fileName", name);
-            }
-        }
-
-        json.WriteEndObject();
     }
 }

@@ -6,7 +6,7 @@ using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Entities.Maintenance;
-using Waverless.Hosting.Views;
+using Waverless.Hosting.Api;
 using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Management.Keys;
@@ -56,7 +56,7 @@ internal sealed class KeyRoutes(NodeAccess node, KeyHistoryRoutes past)
         if (entry.DeadlineMs > 0)
         {
             var expires = DateTimeOffset.FromUnixTimeMilliseconds(entry.DeadlineMs);
-            headers["X-Waverless-Expires"] = NodeDetails.Utc(expires);
+            headers["X-Waverless-Expires"] = Timestamp.Utc(expires).Text;
         }
 
         // A browser must never display the value as a page of this site.

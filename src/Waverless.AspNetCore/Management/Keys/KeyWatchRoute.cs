@@ -1,10 +1,10 @@
-using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Management.Live;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
 
@@ -89,27 +89,22 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
         {
             if (change.Revision.Number > seen && change.Key.Span.StartsWith(prefix.Span))
             {
-                await events.WriteAsync(ServerEvent.Of(null, json => Write(json, change)), ct);
+                await events.WriteAsync(ServerEvent.Of(null, Describe(change)), ct);
             }
         }
     }
 
-    private static void Write(Utf8JsonWriter json, KvChange change)
+    private static KvEvent Describe(KvChange change)
     {
-        json.WriteString("op", change.Kind.ToString().ToLowerInvariant());
-        KeyJson.Write(json, change.Key.Span);
-        json.WriteNumber("partition", change.Revision.Partition);
-        json.WriteNumber("revision", change.Revision.Number);
-        if (change.Value is not { } value)
-        {
-            return;
-        }
-
-        var blob = BlobDescriptor.Decode(value.Span);
-        json.WriteNumber("bytes", blob?.Length ?? value.Length);
-        if (blob is null)
-        {
-            KeyJson.WritePreview(json, value.Span);
-        }
+        var blob = change.Value is { } stored ? BlobDescriptor.Decode(stored.Span) : null;
+        return new(
+            change.Kind.ToString().ToLowerInvariant(),
+            UserData.TextOf(change.Key.Span),
+            UserData.BinaryOf(change.Key.Span),
+            change.Revision.Partition,
+            change.Revision.Number,
+            blob?.Length ?? change.Value?.Length,
+            blob is null && change.Value is { } value ? ValuePreview.Of(value.Span) : null
+        );
     }
 }

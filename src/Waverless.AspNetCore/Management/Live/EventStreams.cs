@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Management.Live;
@@ -103,9 +104,7 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
         }
         catch (StorageException failure)
         {
-            events.TryWrite(
-                ServerEvent.Of("error", json => json.WriteString("text", failure.Message))
-            );
+            events.TryWrite(ServerEvent.Of("error", new ErrorEvent(failure.Message)));
         }
         finally
         {

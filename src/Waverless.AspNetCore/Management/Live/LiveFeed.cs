@@ -1,7 +1,6 @@
-using System.Text.Json;
 using System.Threading.Channels;
-using Waverless.Hosting.Views;
-using Waverless.Views;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management.Live;
 
@@ -97,10 +96,10 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         var overview = await node.Views.ReadAsync("overview", ViewQuery.Empty, ct);
         if (overview.Code is null)
         {
-            using var read = JsonDocument.Parse(overview.Json);
+            var read = overview.Read<OverviewInfo>();
             events.Add(new ServerEvent("overview", overview.Json));
-            events.AddRange(changes.Members(read.RootElement));
-            events.AddRange(changes.DeadLetters(read.RootElement));
+            events.AddRange(changes.Members(read));
+            events.AddRange(changes.DeadLetters(read));
         }
 
         events.AddRange(changes.Deployments(node.Catalog));
@@ -110,13 +109,12 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
         var failed = new ViewQuery([
             new("outcome", "failed"),
             new("limit", $"{FailuresMax}"),
-            new("since", NodeDetails.Utc(time.GetUtcNow() - FailureWindow)),
+            new("since", Timestamp.Utc(time.GetUtcNow() - FailureWindow).Text),
         ]);
         var history = await node.Views.ReadAsync("invocations", failed, ct);
         if (history.Code is null)
         {
-            using var read = JsonDocument.Parse(history.Json);
-            events.AddRange(changes.Failures(read.RootElement));
+            events.AddRange(changes.Failures(history.Read<InvocationList>().Invocations));
         }
 
         return events;

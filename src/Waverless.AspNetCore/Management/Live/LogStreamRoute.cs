@@ -1,10 +1,9 @@
-using System.Text;
-using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Waverless.Views;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management.Live;
 
@@ -15,7 +14,6 @@ namespace Waverless.AspNetCore.Management.Live;
 internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, TimeProvider time)
 {
     private const string View = "logs";
-    private const string Position = "position";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly string[] Get = [HttpMethods.Get];
 
@@ -32,7 +30,7 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
             return;
         }
 
-        var begin = PositionOf(answer);
+        var begin = answer.Read<LogLineList>().Position;
         query = query.With("limit", $"{ViewPage.LimitMax}");
         await streams.ServeAsync(context, (events, ct) => FollowAsync(query, begin, events, ct));
     }
@@ -53,14 +51,13 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
                 continue;
             }
 
-            using var read = JsonDocument.Parse(answer.Json);
-            foreach (var line in read.RootElement.GetProperty("lines").EnumerateArray())
+            var log = answer.Read<LogLineList>();
+            foreach (var line in log.Lines)
             {
-                var json = Encoding.UTF8.GetBytes(line.GetRawText());
-                await events.WriteAsync(new ServerEvent(null, json), ct);
+                await events.WriteAsync(ServerEvent.Of(null, line), ct);
             }
 
-            position = Join(position, read.RootElement.GetProperty(Position).GetString()!);
+            position = Join(position, log.Position);
         }
     }
 
@@ -78,10 +75,4 @@ internal sealed class LogStreamRoute(NodeAccess node, EventStreams streams, Time
     }
 
     private static string NodeOf(string at) => at.Split(':')[0];
-
-    private static string PositionOf(in ViewResponse answer)
-    {
-        using var read = JsonDocument.Parse(answer.Json);
-        return read.RootElement.GetProperty(Position).GetString()!;
-    }
 }

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Waverless.Views;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management.Live;
 
@@ -8,6 +7,5 @@ namespace Waverless.AspNetCore.Management.Live;
 /// <param name="Json">A JSON object without line breaks.</param>
 internal readonly record struct ServerEvent(string? Name, ReadOnlyMemory<byte> Json)
 {
-    public static ServerEvent Of(string? name, Action<Utf8JsonWriter> write) =>
-        new(name, ViewResponse.Of(write).Json);
+    public static ServerEvent Of(string? name, object record) => new(name, ApiJson.Write(record));
 }

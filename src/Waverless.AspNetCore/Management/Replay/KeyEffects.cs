@@ -1,8 +1,8 @@
-using System.Text.Json;
 using Waverless.AspNetCore.Management.Keys;
 using Waverless.Cluster.Views;
 using Waverless.History;
-using Waverless.Views;
+using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -12,95 +12,37 @@ namespace Waverless.AspNetCore.Management;
 /// </summary>
 internal static class KeyEffects
 {
-    /// <summary>
-    /// Returns the functions that a key's changes have triggered, grouped by the revision number of
-    /// the change.
-    /// </summary>
-    public static async Task<ILookup<ulong, string>> FindAsync(
+    /// <summary>Adds the triggered functions to each change of a key.</summary>
+    public static async Task<KvChangeList> AddAsync(
         NodeViews views,
         KeyLocation place,
-        JsonElement read,
+        KvChangeList list,
         CancellationToken ct
     )
     {
-        var changes = read.GetProperty("changes").EnumerateArray().ToList();
-        if (changes.Count == 0)
+        if (list.Changes is not [.., var oldest])
         {
-            return Enumerable
-                .Empty<(ulong, string)>()
-                .ToLookup(item => item.Item1, item => item.Item2);
+            return list;
         }
 
-        var key = place.Key.ToString();
+        var (key, partition) = (place.Key.ToString(), $"{place.Partition}/");
         var query = ViewQuery
             .Empty.With("key", key)
-            .With("since", changes[^1].GetProperty("time").GetString())
+            .With("since", Timestamp.Exact(oldest.Time).Text)
             .With("limit", $"{HistoryLimits.PageMax}");
-        var answer = await views.ReadAsync(HistoryView.ViewName, query, ct);
-        using var found = JsonDocument.Parse(answer.Code is null ? answer.Json : "{}"u8.ToArray());
-        var begins = $"{place.Partition}/";
-        var effects = new HashSet<(ulong Revision, string Function)>();
-        if (found.RootElement.TryGetProperty(HistoryView.ViewName, out var entries))
-        {
-            foreach (var entry in entries.EnumerateArray())
+        var history = await views.ReadAsync(HistoryView.ViewName, query, ct);
+        var effects = (history.Code is null ? history.Read<InvocationList>().Invocations : [])
+            .Where(entry =>
+                entry.Cause.Key == key
+                && entry.Cause.Message?.StartsWith(partition, StringComparison.Ordinal) == true
+            )
+            .ToLookup(entry => entry.Cause.Revision, entry => entry.Function);
+        var changes = list.Changes.Select(change =>
+            change with
             {
-                var cause = entry.GetProperty("cause");
-                if (
-                    cause.TryGetProperty("key", out var changed)
-                    && changed.ValueEquals(key)
-                    && cause.TryGetProperty("message", out var source)
-                    && source.GetString()!.StartsWith(begins, StringComparison.Ordinal)
-                )
-                {
-                    effects.Add(
-                        (
-                            cause.GetProperty("revision").GetUInt64(),
-                            entry.GetProperty("function").GetString()!
-                        )
-                    );
-                }
+                SetOff = [.. effects[change.Revision].Distinct()],
             }
-        }
-
-        return effects.ToLookup(effect => effect.Revision, effect => effect.Function);
-    }
-
-    /// <summary>Writes a list of key changes and adds the triggered functions to each change.</summary>
-    public static void Write(Utf8JsonWriter json, JsonElement read, ILookup<ulong, string> setOff)
-    {
-        foreach (var member in read.EnumerateObject())
-        {
-            if (member.Name != "changes")
-            {
-                member.WriteTo(json);
-                continue;
-            }
-
-            json.WriteStartArray(member.Name);
-            foreach (var change in member.Value.EnumerateArray())
-            {
-                json.WriteStartObject();
-                foreach (var detail in change.EnumerateObject())
-                {
-                    detail.WriteTo(json);
-                }
-
-                WriteFunctions(json, setOff[change.GetProperty("revision").GetUInt64()]);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-        }
-    }
-
-    private static void WriteFunctions(Utf8JsonWriter json, IEnumerable<string> functions)
-    {
-        json.WriteStartArray("setOff");
-        foreach (var function in functions)
-        {
-            json.WriteStringValue(function);
-        }
-
-        json.WriteEndArray();
+        );
+        return list with { Changes = [.. changes] };
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -7,8 +6,9 @@ using Waverless.AspNetCore.Management.Keys;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster.Views;
 using Waverless.History;
+using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
 using Waverless.Kv;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -60,17 +60,9 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
             return;
         }
 
-        using var read = JsonDocument.Parse(answer.Json);
-        var setOff = await KeyEffects.FindAsync(
-            node.Views,
-            place,
-            read.RootElement,
-            context.RequestAborted
-        );
-        await ManagementResponse.WriteAsync(
-            context,
-            json => KeyEffects.Write(json, read.RootElement, setOff)
-        );
+        var changes = answer.Read<KvChangeList>();
+        changes = await KeyEffects.AddAsync(node.Views, place, changes, context.RequestAborted);
+        await ManagementResponse.WriteAsync(context, changes);
     }
 
     /// <summary>
@@ -249,18 +241,8 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
 
     private static PastValue PastOf(in ViewResponse answer)
     {
-        using var json = JsonDocument.Parse(answer.Json);
-        var root = json.RootElement;
-        return new PastValue(
-            Enum.Parse<PastState>(root.GetProperty(PastValueView.State).GetString()!),
-            root.GetProperty(PastValueView.Revision).GetUInt64(),
-            root.TryGetProperty(PastValueView.Value, out var value)
-                ? value.GetBytesFromBase64()
-                : null
-        )
-        {
-            Seen = root.GetProperty(PastValueView.Seen).GetUInt64(),
-        };
+        var (state, revision, seen, value) = answer.Read<PastValueReport>();
+        return new PastValue(Enum.Parse<PastState>(state), revision, value) { Seen = seen };
     }
 
     private static ProblemKind KindOf(PastState state) =>

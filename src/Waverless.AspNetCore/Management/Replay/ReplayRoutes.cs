@@ -1,13 +1,14 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Cluster.Views;
 using Waverless.History;
+using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
 using Waverless.Invocations;
-using Waverless.Views;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -74,11 +75,36 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         var result = await node.Replays.ReplayAsync(entry, payload, replay, ct);
         var took = time.GetElapsedTime(began);
         var sensitive = SensitiveFields.Of(node.Catalog, entry.Function);
-        await ManagementResponse.WriteAsync(
-            context,
-            json => ReplayJson.Write(json, result, sensitive, took, preview)
+        var response = new ReplayInfo(
+            HistoryNames.Of(result.Status),
+            result.Error,
+            took.TotalMilliseconds,
+            HistoryDescriptions.Describe(
+                HistoryPayload.OfResponse(result, sensitive, secrets: null)
+            ),
+            preview is null ? null : [.. WritesOf(preview)],
+            preview is null ? null : [.. MessagesOf(preview)]
         );
+        await ManagementResponse.WriteAsync(context, response);
     }
+
+    private static IEnumerable<ReplayWriteInfo> WritesOf(CommitPreview preview) =>
+        preview.Writes.Select(write => new ReplayWriteInfo(
+            write.Value is null ? "delete" : "set",
+            UserData.TextOf(write.Key.Span),
+            UserData.BinaryOf(write.Key.Span),
+            write.Value is null ? null : UserData.TextOf(write.Value),
+            UserData.BinaryOf(write.Value),
+            write.Value?.Length
+        ));
+
+    private static IEnumerable<ReplayMessageInfo> MessagesOf(CommitPreview preview) =>
+        preview.Messages.Select(message => new ReplayMessageInfo(
+            message.Resolve(preview.App).ToString(),
+            UserData.TextOf(message.Payload.Span),
+            UserData.BinaryOf(message.Payload.Span),
+            message.Options.Delay > TimeSpan.Zero ? message.Options.Delay.TotalMilliseconds : null
+        ));
 
     private async Task ReplayAllAsync(HttpContext context)
     {
@@ -104,17 +130,12 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         }
 
         var (replayed, failed) = (0, 0);
-        using var found = JsonDocument.Parse(list.Json);
+        var found = list.Read<InvocationList>();
 
         // Replay the oldest first, in the original order.
-        foreach (
-            var item in found
-                .RootElement.GetProperty(HistoryView.ViewName)
-                .EnumerateArray()
-                .Reverse()
-        )
+        foreach (var item in found.Invocations.Reverse())
         {
-            var (entry, _) = await FindAsync(item.GetProperty("id").GetString()!, ct);
+            var (entry, _) = await FindAsync(item.Id, ct);
             var isDone =
                 entry is not null
                 && ReplayInput.Of(entry) is { } input
@@ -126,15 +147,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
 
         await ManagementResponse.WriteAsync(
             context,
-            json =>
-            {
-                json.WriteNumber("replayed", replayed);
-                json.WriteNumber("failed", failed);
-                if (found.RootElement.TryGetProperty("next", out var next))
-                {
-                    json.WriteString("next", next.GetString());
-                }
-            }
+            new ReplayAllResult(replayed, failed, found.Next)
         );
     }
 
@@ -156,8 +169,7 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
             return (null, answer);
         }
 
-        using var json = JsonDocument.Parse(answer.Json);
-        var record = json.RootElement.GetProperty(HistoryRecordView.Record).GetBytesFromBase64();
+        var record = answer.Read<HistoryRecordReport>().Record;
         return HistoryCodec.Decode(record) is { } entry
             ? (entry, default)
             : (null, HistoryEntryView.NotFound(query));

@@ -1,14 +1,12 @@
 using System.Diagnostics;
-using System.Text;
-using System.Text.Json;
-using System.Text.Unicode;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
-using Waverless.History;
+using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Runtime;
 
@@ -63,42 +61,18 @@ internal sealed class TryRoute(NodeAccess node, TimeProvider time)
             context.RequestAborted
         );
         var took = time.GetElapsedTime(began);
-        await ManagementResponse.WriteAsync(context, json => Write(json, result, took, trace));
-    }
-
-    private void Write(
-        Utf8JsonWriter json,
-        in InvocationResult result,
-        TimeSpan took,
-        ActivityContext trace
-    )
-    {
-        json.WriteString("outcome", HistoryNames.Of(result.Status));
-        json.WriteNumber(
-            "status",
-            result.IsCompleted ? StatusCodes.Status200OK : StatusTable.Of(result.Status).Status
+        var isCompleted = result.IsCompleted;
+        var response = new InvokeResult(
+            HistoryNames.Of(result.Status),
+            isCompleted ? StatusCodes.Status200OK : StatusTable.Of(result.Status).Status,
+            result.Error,
+            isCompleted ? MediaType.Of(result.ContentType, result.Body.Span) : null,
+            isCompleted ? UserData.TextOf(result.Body.Span) : null,
+            isCompleted ? UserData.BinaryOf(result.Body.Span) : null,
+            Math.Round(took.TotalMilliseconds, 3),
+            trace.TraceId.ToHexString(),
+            node.Id.Value
         );
-        if (result.Error is { } error)
-        {
-            json.WriteString("error", error);
-        }
-
-        if (result.IsCompleted)
-        {
-            var body = result.Body.Span;
-            json.WriteString("contentType", MediaType.Of(result.ContentType, body));
-            if (Utf8.IsValid(body))
-            {
-                json.WriteString("body", Encoding.UTF8.GetString(body));
-            }
-            else
-            {
-                json.WriteBase64String("bodyBase64", body);
-            }
-        }
-
-        json.WriteNumber("durationMs", Math.Round(took.TotalMilliseconds, 3));
-        json.WriteString("trace", trace.TraceId.ToHexString());
-        json.WriteNumber("node", node.Id.Value);
+        await ManagementResponse.WriteAsync(context, response);
     }
 }

@@ -1,10 +1,9 @@
-using System.Buffers;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Api;
 using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Management;
@@ -121,23 +120,7 @@ internal sealed class UploadEndpoint(WaverlessHttpOptions options, NodeAccess no
 
     private static Task RespondAsync(HttpContext context, List<AppPackage> deployed)
     {
-        var body = new ArrayBufferWriter<byte>(256);
-        using (var json = new Utf8JsonWriter(body, WireJson.Options))
-        {
-            json.WriteStartObject();
-            json.WriteStartArray("apps");
-            foreach (var package in deployed)
-            {
-                json.WriteStartObject();
-                json.WriteString("app", package.Manifest.Name);
-                json.WriteString("version", package.ContentHash);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-
-        return ManagementResponse.WriteAsync(context, body.WrittenMemory, MediaType.Json);
+        var apps = deployed.Select(app => new DeploymentInfo(app.Manifest.Name, app.ContentHash));
+        return ManagementResponse.WriteAsync(context, new UploadResult([.. apps]));
     }
 }

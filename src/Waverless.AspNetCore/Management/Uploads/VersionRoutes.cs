@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -39,29 +40,13 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
             return;
         }
 
-        await ManagementResponse.WriteAsync(
-            context,
-            json =>
-            {
-                json.WriteString("app", app);
-                json.WriteString("active", versions.FirstOrDefault(v => v.IsActive)?.Hash);
-                json.WriteStartArray("versions");
-                foreach (var version in versions)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("version", version.Hash);
-                    json.WriteBoolean("active", version.IsActive);
-                    if (version.Deployed is { } when)
-                    {
-                        json.WriteString("deployed", when);
-                    }
-
-                    json.WriteEndObject();
-                }
-
-                json.WriteEndArray();
-            }
-        );
+        var active = versions.FirstOrDefault(version => version.IsActive)?.Hash;
+        var all = versions.Select(version => new VersionInfo(
+            version.Hash,
+            version.IsActive,
+            version.Deployed is { } time ? Timestamp.Exact(time) : null
+        ));
+        await ManagementResponse.WriteAsync(context, new VersionList(app, active, [.. all]));
     }
 
     private async Task RollBackAsync(HttpContext context)
@@ -110,14 +95,7 @@ internal sealed class VersionRoutes(NodeAccess node, ILogger logger)
         }
 
         Log.RolledBack(logger, app, target.Hash);
-        await ManagementResponse.WriteAsync(
-            context,
-            json =>
-            {
-                json.WriteString("app", app);
-                json.WriteString("version", target.Hash);
-            }
-        );
+        await ManagementResponse.WriteAsync(context, new DeploymentInfo(app, target.Hash));
     }
 
     private static string AppOf(HttpContext context) => (string)context.Request.RouteValues["app"]!;

@@ -1,46 +1,13 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Waverless.Cluster;
 
 namespace Waverless.Events;
 
-/// <summary>Writes dead letters as JSON.</summary>
+/// <summary>Writes a dead letter as JSON for a <see cref="FailureMessage"/>.</summary>
 internal static class DeadLetterJson
 {
-    /// <summary>Writes a page of dead letters as JSON properties.</summary>
-    /// <param name="json">Writer that is inside a JSON object.</param>
-    /// <param name="letters">
-    /// The dead letters, each with the node that stores it. A null node is not written.
-    /// </param>
-    /// <param name="next">Id after which the next page starts. Null for the last page.</param>
-    public static void WritePage(
-        Utf8JsonWriter json,
-        IEnumerable<(NodeId? Node, DeadLetter Letter)> letters,
-        DeadLetterId? next
-    )
-    {
-        json.WriteStartArray("deadLetters");
-        foreach (var (node, letter) in letters)
-        {
-            json.WriteStartObject();
-            if (node is { } id)
-            {
-                json.WriteNumber("node", id.Value);
-            }
-
-            WriteMembers(json, letter, inFull: false);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        if (next is { } after)
-        {
-            json.WriteString("next", after.ToString());
-        }
-    }
-
-    public static void WriteMembers(Utf8JsonWriter json, DeadLetter letter, bool inFull)
+    public static void WriteMembers(Utf8JsonWriter json, DeadLetter letter)
     {
         var record = letter.Record;
         json.WriteString("id", letter.Id.ToString());
@@ -54,14 +21,10 @@ internal static class DeadLetterJson
 
         json.WriteBoolean("parked", letter.IsParked);
         json.WriteNumber("attempts", record.Attempt);
-        WriteTime(json, "createdAt", record.CreatedMs);
-        WriteTime(json, "failedAt", letter.FailedMs);
+        json.WriteString("createdAt", TimeOf(record.CreatedMs));
+        json.WriteString("failedAt", TimeOf(letter.FailedMs));
         json.WriteString("error", ErrorClasses.Name(letter.Error));
         json.WriteString("reason", letter.LastError?.Text ?? record.LastError);
-        if (!inFull)
-        {
-            return;
-        }
 
         if (!record.Payload.IsEmpty)
         {
@@ -82,7 +45,7 @@ internal static class DeadLetterJson
         {
             json.WriteStartObject();
             json.WriteNumber("attempt", error.Attempt);
-            WriteTime(json, "at", error.TimeMs);
+            json.WriteString("at", TimeOf(error.TimeMs));
             json.WriteString("error", ErrorClasses.Name(error.Class));
             json.WriteString("reason", error.Text);
             json.WriteEndObject();
@@ -107,10 +70,9 @@ internal static class DeadLetterJson
         }
     }
 
-    private static void WriteTime(Utf8JsonWriter json, string name, long timeMs)
-    {
-        // A stored timestamp can be outside the range of DateTimeOffset.
-        var ms = Math.Clamp(timeMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
-        json.WriteString(name, DateTimeOffset.FromUnixTimeMilliseconds(ms));
-    }
+    /// <summary>Converts a stored time, which can be outside the range of valid dates.</summary>
+    public static DateTimeOffset TimeOf(long timeMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(
+            Math.Clamp(timeMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+        );
 }

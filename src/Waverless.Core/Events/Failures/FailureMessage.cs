@@ -29,7 +29,7 @@ internal static class FailureMessage
         using (var json = new Utf8JsonWriter(into))
         {
             json.WriteStartObject();
-            DeadLetterJson.WriteMembers(json, letter with { Record = record }, inFull: true);
+            DeadLetterJson.WriteMembers(json, letter with { Record = record });
             if (isOmitted)
             {
                 json.WriteBoolean("payloadOmitted", true);

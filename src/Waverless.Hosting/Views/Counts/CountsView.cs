@@ -1,24 +1,19 @@
-using System.Text.Json;
-using Waverless.Cluster;
-using Waverless.Views;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>Views <c>counts/workflows</c> and <c>counts/jobs</c>: the numbers by state.</summary>
-internal sealed class CountsView(StateCounter counter) : INodeView, IViewMerge
+internal sealed class CountsView(StateCounter counter)
+    : MergedView<CountsInfo, CountsInfo>($"counts/{counter.Kind.Name}")
 {
-    private const string States = "states";
-    private const string CountedAt = "countedAt";
-    private const string Complete = "complete";
-
     /// <summary>Shorter than the time for which another node waits for the view.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(8);
 
-    public string Name => $"counts/{counter.Kind.Name}";
-
-    public IViewMerge? Merge => this;
-
-    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override async ValueTask<ViewResult<CountsInfo>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
         if (
             query.Arguments.Keys.FirstOrDefault(name => name is not ("app" or "function")) is
@@ -40,43 +35,22 @@ internal sealed class CountsView(StateCounter counter) : INodeView, IViewMerge
         }
 
         var isWanted = ListFilters.FunctionsOf(query) ?? (_ => true);
-        return ViewResponse.Of(json =>
-        {
-            WriteStates(
-                json,
-                state => counts.Of(state).Where(one => isWanted(one.Function)).Sum(one => one.All)
-            );
-            json.WriteString(CountedAt, NodeDetails.Utc(counts.CountedAt));
-            json.WriteBoolean(Complete, counts.IsComplete);
-        });
-    }
-
-    public void Write(
-        IReadOnlyList<(NodeId Node, JsonElement Answer)> answers,
-        ViewQuery query,
-        Utf8JsonWriter json
-    )
-    {
-        var all = answers.Select(one => one.Answer).ToList();
-        WriteStates(
-            json,
-            state => all.Sum(one => one.GetProperty(States).GetProperty(state).GetInt64())
+        return new CountsInfo(
+            ByState(state =>
+                counts.Of(state).Where(one => isWanted(one.Function)).Sum(one => one.All)
+            ),
+            counts.CountedAt,
+            counts.IsComplete
         );
-        json.WriteString(
-            CountedAt,
-            NodeDetails.Utc(all.Min(one => one.GetProperty(CountedAt).GetDateTimeOffset()))
+    }
+
+    protected override CountsInfo Merge(Reports<CountsInfo> reports, ViewQuery query) =>
+        new(
+            ByState(state => reports.Sum(report => report.States.GetValueOrDefault(state))),
+            reports.Select(report => report.CountedAt).MinBy(at => at.Time),
+            reports.All(report => report.Complete)
         );
-        json.WriteBoolean(Complete, all.All(one => one.GetProperty(Complete).GetBoolean()));
-    }
 
-    private void WriteStates(Utf8JsonWriter json, Func<string, long> countOf)
-    {
-        json.WriteStartObject(States);
-        foreach (var state in counter.Kind.States)
-        {
-            json.WriteNumber(state, countOf(state));
-        }
-
-        json.WriteEndObject();
-    }
+    private Dictionary<string, long> ByState(Func<string, long> countOf) =>
+        counter.Kind.States.ToDictionary(state => state, countOf);
 }

@@ -22,10 +22,10 @@ internal sealed record StatusKind(
         new(
             "workflows",
             WorkflowRecords.Prefix,
-            [.. Enum.GetValues<WorkflowState>().Select(WorkflowStatusJson.NameOf)],
+            [.. Enum.GetValues<WorkflowState>().Select(WorkflowDescriptions.NameOf)],
             (partition, entry) =>
                 WorkflowScan.Read(partition, entry) is { } found
-                    ? new(found.Function, WorkflowStatusJson.NameOf(found.State), found.ChangedAt)
+                    ? new(found.Function, WorkflowDescriptions.NameOf(found.State), found.ChangedAt)
                     : null
         );
 
@@ -33,12 +33,12 @@ internal sealed record StatusKind(
         new(
             "jobs",
             Encoding.UTF8.GetString(JobRecords.Prefix),
-            [.. Enum.GetValues<JobState>().Select(JobStatusJson.NameOf)],
+            [.. Enum.GetValues<JobState>().Select(JobDescriptions.NameOf)],
             (partition, entry) =>
                 JobScan.Read(partition, entry) is { } job
                     ? new(
                         job.Function,
-                        JobStatusJson.NameOf(job.State),
+                        JobDescriptions.NameOf(job.State),
                         job.EndedAt ?? job.CreatedAt
                     )
                     : null

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Waverless.Cluster.Views;
 using Waverless.Events;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 

@@ -2,9 +2,9 @@ using Waverless.Cluster;
 using Waverless.Cluster.Letters;
 using Waverless.Cluster.Views;
 using Waverless.Events;
+using Waverless.Hosting.Api;
 using Waverless.Kv;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -20,13 +20,13 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
             ? await views.ReadAsync(
                 query[NodeViews.NodeArgument],
                 id => LettersOf(id).ListAsync(wanted with { WithoutPayload = true }, ct),
-                (pages, json) =>
+                (pages, silent) =>
                 {
                     var (letters, next) = MergedDeadLetters.Of(pages, wanted.Limit);
-                    DeadLetterJson.WritePage(
-                        json,
-                        letters.Select(item => ((NodeId?)item.Node, item.Letter)),
-                        next
+                    return PageOf(
+                        letters.Select(one => (one.Node.Value, one.Letter)),
+                        next,
+                        silent
                     );
                 }
             )
@@ -45,8 +45,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
                     isReplay
                         ? LettersOf(id).ReplayAllAsync(wanted, ct)
                         : LettersOf(id).DropAllAsync(wanted, ct),
-                (counts, json) =>
-                    json.WriteNumber(NameOf(isReplay), counts.Sum(count => count.Value))
+                (counts, silent) => Changed(isReplay, counts.Sum(count => count.Value), silent)
             )
             : refused;
 
@@ -64,7 +63,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
                         ? node.DeadLetters.ReplayAsync(id, ct)
                         : node.DeadLetters.DropAsync(id, ct)
                 )
-                    ? ViewResponse.Of(json => json.WriteNumber(NameOf(isReplay), 1))
+                    ? Changed(isReplay, 1, silent: null)
                     : Missing(text)
         );
 
@@ -74,13 +73,20 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     public static ViewResponse Of(Node node, DeadLetter? letter, string id) =>
         letter is null
             ? Missing(id)
-            : ViewResponse.Of(json =>
-                DeadLetterJson.WriteMembers(
-                    json,
-                    DeadLetterMask.Apply(node.Catalog.Current, letter),
-                    inFull: true
-                )
-            );
+            : ApiJson.ResponseOf(DetailOf(DeadLetterMask.Apply(node.Catalog.Current, letter)));
+
+    /// <summary>Returns a page of dead letters. The node 0 is omitted.</summary>
+    public static ViewResponse PageOf(
+        IEnumerable<(uint Node, DeadLetter Letter)> letters,
+        DeadLetterId? next,
+        uint[]? silent
+    )
+    {
+        var page = letters.Select(one => Describe(one.Letter, new DeadLetterInfo(one.Node)));
+        return ApiJson.ResponseOf(
+            new DeadLetterList([.. page], next?.ToString()) { Silent = silent }
+        );
+    }
 
     public static ViewResponse Missing(string id) =>
         ViewResponse.Error(
@@ -88,7 +94,47 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
             $"There is no dead letter '{id}'; expected an id from the list of dead letters."
         );
 
-    private static string NameOf(bool isReplay) => isReplay ? "replayed" : "dropped";
+    private static ViewResponse Changed(bool isReplay, int count, uint[]? silent)
+    {
+        MergedResponse changed = isReplay ? new ReplayedCount(count) : new DroppedCount(count);
+        return ApiJson.ResponseOf(changed with { Silent = silent });
+    }
+
+    private static DeadLetterDetail DetailOf(DeadLetter letter)
+    {
+        var payload = letter.Record.Payload.Span;
+        var errors = letter.Record.Errors.Select(error => new AttemptInfo(
+            error.Attempt,
+            DeadLetterJson.TimeOf(error.TimeMs),
+            ErrorClasses.Name(error.Class),
+            error.Text
+        ));
+        var detail = new DeadLetterDetail(
+            payload.IsEmpty ? null : UserData.TextOf(payload),
+            UserData.BinaryOf(payload),
+            [.. errors],
+            letter.Record.StackTrace
+        );
+        return Describe(letter, detail);
+    }
+
+    private static T Describe<T>(DeadLetter letter, T response)
+        where T : DeadLetterFields =>
+        response with
+        {
+            Id = letter.Id.ToString(),
+            Function = letter.Function.ToString(),
+            Event = letter.Event.ToString(),
+            Kind = letter.Record.Kind.ToString(),
+            Key = letter.Key is { } text ? UserData.TextOf(text.Span) : null,
+            KeyBase64 = letter.Key is { } binary ? UserData.BinaryOf(binary.Span) : null,
+            Parked = letter.IsParked,
+            Attempts = letter.Record.Attempt,
+            CreatedAt = DeadLetterJson.TimeOf(letter.Record.CreatedMs),
+            FailedAt = DeadLetterJson.TimeOf(letter.FailedMs),
+            Error = ErrorClasses.Name(letter.Error),
+            Reason = letter.LastError?.Text ?? letter.Record.LastError,
+        };
 
     private static bool TryRead(
         ViewQuery query,

@@ -1,7 +1,7 @@
-using Waverless.Cluster;
+using Waverless.Cluster.Views;
 using Waverless.Events;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -23,8 +23,6 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
     public string Name => name;
 
     public bool IsPublic => false;
-
-    public IViewMerge? Merge => null;
 
     public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
@@ -58,16 +56,10 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
                 return Count(await node.OwnDeadLetters.DropAllAsync(query, ct));
             default:
                 var page = await node.OwnDeadLetters.ListAsync(query, ct);
-                return ViewResponse.Of(json =>
-                    DeadLetterJson.WritePage(
-                        json,
-                        page.Letters.Select(letter => (default(NodeId?), letter)),
-                        page.Next
-                    )
-                );
+                var letters = page.Letters.Select(letter => (Node: 0u, letter));
+                return DeadLetterResponses.PageOf(letters, page.Next, silent: null);
         }
     }
 
-    private static ViewResponse Count(int count) =>
-        ViewResponse.Of(json => json.WriteNumber("count", count));
+    private static ViewResponse Count(int count) => ApiJson.ResponseOf(new CountReport(count));
 }

@@ -1,6 +1,7 @@
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Jobs;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -20,37 +21,14 @@ internal sealed class JobResponses(IJobs jobs, Node node)
         }
 
         var page = await jobs.ListAsync(wanted, ct);
-        return ViewResponse.Of(json =>
-        {
-            json.WriteStartArray("jobs");
-            foreach (var job in page.Jobs)
-            {
-                json.WriteStartObject();
-                JobStatusJson.WriteMembers(json, job, withErrors: true, withResult: false);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            if (page.Next is { } next)
-            {
-                json.WriteString("next", next);
-            }
-        });
+        var shown = page.Jobs.Select(job => JobDescriptions.Describe(job, new JobInfo()));
+        return ApiJson.ResponseOf(new JobList([.. shown], page.Next));
     }
 
     /// <summary>Returns a response with a job's status, errors and result.</summary>
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
-            ? ViewResponse.Of(json =>
-            {
-                JobStatusJson.WriteMembers(
-                    json,
-                    JobMask.Apply(node.Catalog.Current, job),
-                    withErrors: true,
-                    withResult: true
-                );
-                json.WriteIfAny("stackTrace", job.StackTrace);
-            })
+            ? ApiJson.ResponseOf(JobDescriptions.DetailOf(JobMask.Apply(node.Catalog.Current, job)))
             : Missing(id);
 
     /// <summary>
@@ -60,7 +38,7 @@ internal sealed class JobResponses(IJobs jobs, Node node)
     {
         var isCancelled = await jobs.CancelAsync(id, ct);
         return isCancelled || await jobs.FindAsync(id, ct) is not null
-            ? ViewResponse.Of(json => json.WriteBoolean("cancelled", isCancelled))
+            ? ApiJson.ResponseOf(new CancelResult(isCancelled))
             : Missing(id);
     }
 
@@ -81,7 +59,8 @@ internal sealed class JobResponses(IJobs jobs, Node node)
                     Function = function,
                 },
             "function" when value.Length > 0 => query with { Function = value },
-            "state" when ListFilters.StateOf<JobState>(value, JobStatusJson.NameOf) is { } state =>
+            "state"
+                when ListFilters.StateOf<JobState>(value, JobDescriptions.NameOf) is { } state =>
                 query with
                 {
                     State = state,

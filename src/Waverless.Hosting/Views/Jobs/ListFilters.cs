@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Waverless.Apps;
-using Waverless.Views;
+using Waverless.Cluster.Views;
 
 namespace Waverless.Hosting.Views;
 

@@ -1,9 +1,9 @@
-using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Cluster.Views;
 using Waverless.Events;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
 using Waverless.Scheduling.Characters;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -11,17 +11,17 @@ namespace Waverless.Hosting.Views;
 /// View <c>graph/live</c>: statistics of the functions, and how often functions trigger each other.
 /// The dashboard polls this view, so functions and edges without activity are left out.
 /// </summary>
-internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
+internal sealed class LiveGraphView(Node node, TimeProvider time)
+    : MergedView<GraphReport, GraphLive>("graph/live")
 {
     private readonly Lock _lock = new();
     private ulong _version;
     private List<(FunctionAddress From, FunctionAddress To)> _edges = [];
 
-    public string Name => "graph/live";
-
-    public IViewMerge? Merge => MergedGraph.Instance;
-
-    public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override ValueTask<ViewResult<GraphReport>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
         var catalog = node.Catalog.Current;
         var waiting = node
@@ -32,44 +32,42 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
             )
             .GroupBy(lane => lane.Function, lane => lane.Item2)
             .ToDictionary(lane => lane.Key, lane => PendingBacklog.Of(lane));
-        return new(
-            ViewResponse.Of(json =>
-            {
-                WriteFunctions(json, catalog);
-                json.WriteStartArray(MergedGraph.Edges);
-                foreach (var (from, to) in EdgesOf(catalog))
-                {
-                    Write(json, catalog, from, to, waiting.GetValueOrDefault(to));
-                }
-
-                json.WriteEndArray();
-            })
-        );
+        var functions =
+            from app in catalog.Apps.Values
+            from function in app.Functions.Values
+            let minute = node.Runs.Window([function.Address])
+            where minute.Sum.Invocations > 0
+            select new FunctionLoadReport(function.Address.ToString(), minute.ToReport());
+        var edges = EdgesOf(catalog)
+            .Select(edge =>
+                LoadOf(catalog, edge.From, edge.To, waiting.GetValueOrDefault(edge.To))
+            );
+        return new(new GraphReport([.. functions], [.. edges.OfType<EdgeLoadInfo>()]));
     }
 
-    private void WriteFunctions(Utf8JsonWriter json, CatalogSnapshot catalog)
+    protected override GraphLive Merge(Reports<GraphReport> reports, ViewQuery query)
     {
-        json.WriteStartArray("functions");
-        foreach (var app in catalog.Apps.Values)
-        {
-            foreach (var function in app.Functions.Values)
-            {
-                var minute = node.Runs.Window([function.Address]);
-                if (minute.Sum.Invocations > 0)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("function", function.Address.ToString());
-                    RunsJson.Write(json, MergedObject.Runs, minute);
-                    json.WriteEndObject();
-                }
-            }
-        }
-
-        json.WriteEndArray();
+        var functions = reports
+            .SelectMany(report => report.Functions)
+            .GroupBy(one => one.Function, one => one.Runs)
+            .OrderBy(same => same.Key, StringComparer.Ordinal)
+            .Select(same => new FunctionLoadInfo(same.Key).WithSum(same));
+        var edges = reports
+            .SelectMany(report => report.Edges)
+            .GroupBy(edge => (edge.From, edge.To))
+            .Select(same => new EdgeLoadInfo(
+                same.Key.From,
+                same.Key.To,
+                same.Sum(edge => edge.RatePerSecond),
+                same.Sum(edge => edge.Failures),
+                same.Sum(edge => edge.Backlog),
+                same.Max(edge => edge.LagMs)
+            ));
+        return new([.. functions], [.. edges]);
     }
 
-    private void Write(
-        Utf8JsonWriter json,
+    /// <summary>Returns the load of an edge. Null if the edge has no activity.</summary>
+    private EdgeLoadInfo? LoadOf(
         CatalogSnapshot catalog,
         FunctionAddress from,
         FunctionAddress to,
@@ -84,24 +82,11 @@ internal sealed class LiveGraphView(Node node, TimeProvider time) : INodeView
                 : 0;
         var rate = Math.Round(node.Runs.Window([from]).RatePerSecond * perRun, 3);
         var failures = node.Runs.Window([to]).Sum.Failures;
-        if (rate == 0 && failures == 0 && waiting.Events == 0)
-        {
-            return;
-        }
-
-        json.WriteStartObject();
-        json.WriteString("from", from.ToString());
-        json.WriteString("to", to.ToString());
-        json.WriteNumber(MergedGraph.Rate, rate);
-        json.WriteNumber(MergedGraph.Failures, failures);
-        json.WriteNumber(MergedGraph.Backlog, waiting.Events);
-        json.WriteNumber(
-            MergedGraph.Lag,
-            waiting.OldestMs == 0
-                ? 0
-                : Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - waiting.OldestMs)
-        );
-        json.WriteEndObject();
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var lag = waiting.OldestMs == 0 ? 0 : Math.Max(0, now - waiting.OldestMs);
+        return rate == 0 && failures == 0 && waiting.Events == 0
+            ? null
+            : new(from.ToString(), to.ToString(), rate, failures, waiting.Events, lag);
     }
 
     private static float TriggerCount(FunctionProfile profile, FunctionAddress to)

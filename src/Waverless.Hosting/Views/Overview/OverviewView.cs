@@ -1,7 +1,7 @@
-using System.Text.Json;
 using Waverless.Cluster;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
@@ -14,40 +14,32 @@ internal sealed class OverviewView(
     NodeAlerts concerns,
     WorkflowProblems workflows,
     TimeProvider time
-) : INodeView
+) : MergedView<OverviewReport, OverviewInfo>("overview")
 {
-    private const string Window = "window";
-
     private readonly OverviewMerge _merge = new(node.Cluster, time);
 
-    public string Name => "overview";
+    /// <summary>Always true: the overview lists the nodes that are down as alerts.</summary>
+    public override bool ReportsDownNodes => true;
 
-    public IViewMerge? Merge => _merge;
-
-    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override async ValueTask<ViewResult<OverviewReport>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
         var alerts = await workflows.FindAlertsAsync(ct);
-        return ViewResponse.Of(json => Write(json, concerns.Find().Concat(alerts)));
-    }
-
-    private void Write(Utf8JsonWriter json, IEnumerable<Alert> alerts)
-    {
-        json.WriteStartObject(NodeList.Node);
-        facts.Write(json);
-        json.WriteEndObject();
         var apps = node.Catalog.Current.Apps;
-        json.WriteNumber("apps", apps.Count);
-        json.WriteNumber("functionCount", apps.Values.Sum(app => app.Functions.Count));
-        RunsJson.Write(json, Window, node.Runs.Window());
-        json.WriteNumber("deadLetters", node.Events.Keeper.Index.Depths().Sum(app => app.Count));
-        json.WriteNumber("parked", node.Events.Parked.Count);
-        json.WriteNumber("backlog", node.Backlog.All.Sum(app => app.Count));
-        json.WriteStartArray(OverviewMerge.Alerts);
-        foreach (var concern in alerts)
-        {
-            concern.Write(json);
-        }
-
-        json.WriteEndArray();
+        return new OverviewReport(
+            facts.Describe(),
+            apps.Count,
+            apps.Values.Sum(app => app.Functions.Count),
+            node.Runs.Window().ToReport(),
+            node.Events.Keeper.Index.Depths().Sum(app => app.Count),
+            node.Events.Parked.Count,
+            node.Backlog.All.Sum(app => app.Count),
+            [.. concerns.Find(), .. alerts]
+        );
     }
+
+    protected override OverviewInfo Merge(Reports<OverviewReport> reports, ViewQuery query) =>
+        _merge.Merge(reports);
 }

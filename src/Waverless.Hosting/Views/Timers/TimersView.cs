@@ -1,29 +1,21 @@
-using System.Text.Json;
-using Waverless.History;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>View <c>timers</c>: timers and delayed messages, the next due first.</summary>
-internal sealed class TimersView(Node node) : INodeView
+internal sealed class TimersView(Node node)
+    : MergedView<TimerList, TimerList>("timers", isPaged: true)
 {
-    private const string Id = "id";
-
-    private static readonly MergedList Merged = new("timers", Id, isDescending: false);
-
     private readonly LastFirings _firings = new(node.History);
 
-    public string Name => "timers";
-
-    public IViewMerge? Merge => Merged;
-
-    public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+    protected override async ValueTask<ViewResult<TimerList>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
     {
-        if (ViewPage.Read(query, out var page) is { } refused)
-        {
-            return refused;
-        }
+        var page = ViewPage.Of(query);
 
         if (query["kind"] is { } kind && !UpcomingRun.Kinds.Contains(kind))
         {
@@ -35,32 +27,37 @@ internal sealed class TimersView(Node node) : INodeView
 
         var found = await new UpcomingSearch(node, query, page).RunAsync(ct);
         await _firings.UpdateAsync();
-        return ViewResponse.Of(json =>
-            page.Write(json, "timers", found, one => one.Id, one => Write(json, one))
-        );
+        var (timers, next) = page.Take(found, one => one.Id);
+        return new TimerList([.. timers.Select(Describe)], next);
     }
 
-    private void Write(Utf8JsonWriter json, UpcomingRun one)
+    protected override TimerList Merge(Reports<TimerList> reports, ViewQuery query)
     {
-        json.WriteString(Id, one.Id);
-        json.WriteString("app", one.Partition.App);
-        json.WriteNumber("partition", one.Partition.Number);
-        json.WriteString("function", one.Address.ToString());
-        json.WriteIfAny("name", one.Name);
-        json.WriteIfAny("schedule", one.Schedule);
-        json.WriteString("next", NodeDetails.Utc(one.Next));
-        json.WriteString("kind", one.Kind);
-        if (
-            one.Schedule is not null
-            && _firings.Find(one.Partition, one.Function, one.Name ?? one.Function) is { } last
-        )
-        {
-            var started = DateTimeOffset.UnixEpoch.AddMicroseconds(last.StartedMicros);
-            json.WriteStartObject("last");
-            json.WriteString("invocation", last.Id.ToString());
-            json.WriteString("started", NodeDetails.Utc(started));
-            json.WriteString("outcome", HistoryNames.Of(last.Outcome));
-            json.WriteEndObject();
-        }
+        var all = reports.Collect(report => report.Timers, (one, id) => one with { Node = id });
+        var (page, next) = reports.Page(query, all, one => one.Id);
+        return new(page, next);
     }
+
+    private TimerInfo Describe(UpcomingRun one) =>
+        new(
+            Node: 0,
+            one.Id,
+            one.Partition.App,
+            one.Partition.Number,
+            one.Address.ToString(),
+            one.Name,
+            one.Schedule,
+            one.Next,
+            one.Kind,
+            one.Schedule is null ? null : LastFiringOf(one)
+        );
+
+    private FiringInfo? LastFiringOf(UpcomingRun timer) =>
+        _firings.Find(timer.Partition, timer.Function, timer.Name ?? timer.Function) is { } last
+            ? new(
+                last.Id.ToString(),
+                DateTimeOffset.UnixEpoch.AddMicroseconds(last.StartedMicros),
+                HistoryNames.Of(last.Outcome)
+            )
+            : null;
 }

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Hosting.Api;
 using Waverless.Kv;
 
 namespace Waverless.Hosting.Views;
@@ -32,5 +33,5 @@ internal sealed record UpcomingRun(
     public FunctionAddress Address => new(Partition.App, Function);
 
     /// <summary>Unique id. Ids sort by due time.</summary>
-    public string Id { get; } = $"{NodeDetails.Utc(Next)}/{Partition}/{Function}/{Kind}/{Name}";
+    public string Id { get; } = $"{Timestamp.Utc(Next).Text}/{Partition}/{Function}/{Kind}/{Name}";
 }

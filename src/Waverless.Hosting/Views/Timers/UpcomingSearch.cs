@@ -1,10 +1,10 @@
 using Waverless.Apps;
 using Waverless.Cluster;
+using Waverless.Cluster.Views;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Timers;
-using Waverless.Views;
 
 namespace Waverless.Hosting.Views;
 

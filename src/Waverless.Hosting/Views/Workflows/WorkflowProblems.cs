@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
+using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
 using Waverless.Nodes;
 using Waverless.Workflows;
@@ -19,8 +20,10 @@ internal sealed class WorkflowProblems(
     /// <summary>Short, because the overview must also respond while the store does not.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly string Stuck = WorkflowStatusJson.NameOf(WorkflowState.NeedsAttention);
-    private static readonly string Failed = WorkflowStatusJson.NameOf(WorkflowState.Failed);
+    private static readonly string Stuck = WorkflowDescriptions.NameOf(
+        WorkflowState.NeedsAttention
+    );
+    private static readonly string Failed = WorkflowDescriptions.NameOf(WorkflowState.Failed);
 
     public StateCounter Counter { get; } =
         new(StatusKind.Workflows, node, time, host?.ApplicationStopping ?? default);

@@ -1,7 +1,8 @@
 using Waverless.Apps;
+using Waverless.Cluster.Views;
 using Waverless.History;
+using Waverless.Hosting.Api;
 using Waverless.Nodes;
-using Waverless.Views;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;
@@ -30,25 +31,14 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         }
 
         var page = await workflows.ListAsync(wanted, ct);
-        var shown = new List<Workflow>();
+        var shown = new List<WorkflowInfo>();
         foreach (var workflow in page.Workflows)
         {
-            shown.Add(await MaskErrorAsync(workflow, ct));
+            var masked = await MaskErrorAsync(workflow, ct);
+            shown.Add(WorkflowDescriptions.Describe(masked, new WorkflowInfo()));
         }
 
-        return ViewResponse.Of(json =>
-        {
-            json.WriteStartArray("workflows");
-            foreach (var workflow in shown)
-            {
-                json.WriteStartObject();
-                WorkflowStatusJson.WriteMembers(json, workflow);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            json.WriteIfAny("next", page.Next);
-        });
+        return ApiJson.ResponseOf(new WorkflowList([.. shown], page.Next));
     }
 
     /// <summary>Returns a workflow with its history and result.</summary>
@@ -62,12 +52,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         }
 
         var shown = WorkflowMask.Apply(node.Catalog, workflow!, steps);
-        return ViewResponse.Of(json =>
-        {
-            WorkflowStatusJson.WriteMembers(json, shown.Workflow);
-            json.WriteIfAny("stackTrace", shown.Workflow.StackTrace);
-            WorkflowStatusJson.WriteHistory(json, shown.Steps, shown.Workflow.Result?.Body);
-        });
+        return ApiJson.ResponseOf(WorkflowDescriptions.DetailOf(shown.Workflow, shown.Steps));
     }
 
     /// <summary>Starts a workflow and returns its id.</summary>
@@ -80,7 +65,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
     {
         var options = new WorkflowOptions { Id = id };
         var started = await workflows.StartAsync(function, input, options, ct);
-        return ViewResponse.Of(json => json.WriteString("id", started));
+        return ApiJson.ResponseOf(new WorkflowStartResult(started));
     }
 
     /// <summary>
@@ -99,7 +84,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
     {
         var isChanged = await change(workflows);
         return isChanged || await workflows.FindAsync(function, id, ct) is not null
-            ? ViewResponse.Of(json => json.WriteBoolean("accepted", isChanged))
+            ? ApiJson.ResponseOf(new WorkflowChangeResult(isChanged))
             : Missing(function, id);
     }
 
@@ -127,7 +112,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         }
 
         return isChanged || step is null
-            ? ViewResponse.Of(json => json.WriteBoolean("accepted", isChanged))
+            ? ApiJson.ResponseOf(new WorkflowChangeResult(isChanged))
             : ViewResponse.Error(
                 ViewResponse.BadRequest,
                 $"The workflow '{id}' has no step {step}; expected a number from its history, or 0."
@@ -175,7 +160,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
                 },
             "function" when value.Length > 0 => query with { Function = value },
             "state"
-                when ListFilters.StateOf<WorkflowState>(value, WorkflowStatusJson.NameOf)
+                when ListFilters.StateOf<WorkflowState>(value, WorkflowDescriptions.NameOf)
                     is { } state => query with
             {
                 State = state,

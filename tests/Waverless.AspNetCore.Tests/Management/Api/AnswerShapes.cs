@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Json.Schema;
 
@@ -8,11 +7,7 @@ namespace Waverless.AspNetCore.Management.Api;
 /// <summary>Validates responses against the API description, including all properties.</summary>
 internal sealed partial class AnswerShapes
 {
-    private readonly ShapeReader _shapes = new(ApiDescription.Instance.Shapes, isStrict: true);
-    private readonly string _definitions;
-
-    public AnswerShapes() =>
-        _definitions = ApiDocument.SchemasOf(ApiDescription.Instance, _shapes).ToJsonString();
+    private readonly ApiSchemas _shapes = new(ApiDescription.Instance, isStrict: true);
 
     /// <summary>Operations whose responses were validated.</summary>
     public HashSet<string> Seen { get; } = new(StringComparer.Ordinal);
@@ -31,8 +26,8 @@ internal sealed partial class AnswerShapes
 
     public void Check(ApiOperation operation, string answer)
     {
-        var shape = _shapes.Read(operation.Answer);
-        shape["$defs"] = JsonNode.Parse(_definitions);
+        var shape = _shapes.Of(operation.Answer);
+        shape["$defs"] = _shapes.Named.DeepClone();
         var schema = JsonSchema.FromText(
             shape
                 .ToJsonString()

@@ -9,10 +9,6 @@ internal sealed partial class ApiDescription
 
     private ApiDescription(string[] lines)
     {
-        Shapes = lines
-            .Select(line => Shape().Match(line))
-            .Where(match => match.Success)
-            .ToDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value);
         Operations =
         [
             .. lines
@@ -28,8 +24,6 @@ internal sealed partial class ApiDescription
                 Path.Combine(AppContext.BaseDirectory, "Management", "Api", "management.api")
             )
         );
-
-    public IReadOnlyDictionary<string, string> Shapes { get; }
 
     public IReadOnlyList<ApiOperation> Operations { get; }
 
@@ -50,9 +44,6 @@ internal sealed partial class ApiDescription
             answer["  -> ".Length..]
         );
     }
-
-    [GeneratedRegex(@"^([A-Z]\w+) = (\{.*\})$")]
-    private static partial Regex Shape();
 
     [GeneratedRegex(
         @"^(?<method>GET|POST|PUT|DELETE) (?<path>\S+)( \?(?<query>\S+))?"

@@ -28,7 +28,7 @@ internal static partial class ApiDocument
 
     public static string Create(ApiDescription description)
     {
-        var shapes = new ShapeReader(description.Shapes, isStrict: false);
+        var shapes = new ApiSchemas(description, isStrict: false);
         var paths = new JsonObject();
         foreach (var operation in description.Operations)
         {
@@ -51,7 +51,7 @@ internal static partial class ApiDocument
                 ["paths"] = paths,
                 ["components"] = new JsonObject
                 {
-                    ["schemas"] = SchemasOf(description, shapes),
+                    ["schemas"] = shapes.Named,
                     ["securitySchemes"] = new JsonObject
                     {
                         ["key"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
@@ -64,22 +64,7 @@ internal static partial class ApiDocument
             }.ToJsonString(Indented) + "\n";
     }
 
-    public static JsonObject SchemasOf(ApiDescription description, ShapeReader shapes)
-    {
-        var schemas = new JsonObject();
-        foreach (var (name, shape) in description.Shapes)
-        {
-            schemas.Add(name, shapes.Read(shape));
-        }
-
-        schemas["Problem"] = shapes.Read(
-            "{type: text, title: text, status: int, detail?: text, instance?: text, code: text, "
-                + "traceId: text, app?: text, reasons?: [text], deployed?: [text]}"
-        );
-        return schemas;
-    }
-
-    private static JsonObject Of(ApiOperation operation, ShapeReader shapes)
+    private static JsonObject Of(ApiOperation operation, ApiSchemas shapes)
     {
         var described = new JsonObject
         {
@@ -111,7 +96,7 @@ internal static partial class ApiDocument
                 {
                     "events" => Content("text/event-stream", []),
                     "binary" => Content("application/octet-stream", []),
-                    var shape => Content("application/json", shapes.Read(shape)),
+                    var shape => Content("application/json", shapes.Of(shape)),
                 },
             },
             ["default"] = new JsonObject

@@ -7,7 +7,7 @@ namespace Waverless.AspNetCore.Management.Api;
 /// <param name="Role">Required role.</param>
 /// <param name="HasBody">Whether the request has a body.</param>
 /// <param name="Summary">Description of the operation.</param>
-/// <param name="Answer">Shape of the response.</param>
+/// <param name="Answer">Name of the response's record, or any, events or binary.</param>
 internal sealed record ApiOperation(
     string Method,
     string Path,

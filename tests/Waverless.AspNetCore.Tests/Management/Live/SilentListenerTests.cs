@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Time.Testing;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management.Live;
 
@@ -55,7 +56,7 @@ public sealed class SilentListenerTests
         CancellationToken ct
     )
     {
-        var next = ServerEvent.Of(null, json => json.WriteString("text", new string('x', 4_000)));
+        var next = ServerEvent.Of(null, new ErrorEvent(new string('x', 4_000)));
         while (true)
         {
             await events.WriteAsync(next, ct);

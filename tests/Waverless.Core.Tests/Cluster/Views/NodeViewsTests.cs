@@ -1,8 +1,8 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Waverless.Cluster.Membership;
 using Waverless.Kv;
 using Waverless.Simulation.Clusters;
-using Waverless.Views;
 
 namespace Waverless.Cluster.Views;
 
@@ -10,6 +10,11 @@ namespace Waverless.Cluster.Views;
 public sealed class NodeViewsTests
 {
     private const string Letters = "letters";
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
 
     [Fact]
     public void All_nodes_are_read_through_any_of_them()
@@ -130,7 +135,8 @@ public sealed class NodeViewsTests
                                 node.Value == failing
                                     ? throw new StorageException(StorageError.Unavailable, "gone")
                                     : ValueTask.FromResult(node.Value),
-                            (told, json) => json.WriteNumber("sum", told.Sum(item => item.Value))
+                            (told, silent) =>
+                                ResponseOf(new { sum = told.Sum(item => item.Value), silent })
                         )
                     );
 
@@ -227,42 +233,47 @@ public sealed class NodeViewsTests
 
     private static int NodeOf(JsonElement item) => item.GetProperty("node").GetInt32();
 
+    private static ViewResponse ResponseOf(object value) =>
+        new(JsonSerializer.SerializeToUtf8Bytes(value, Json));
+
     /// <summary>Returns three letters in descending order.</summary>
-    private sealed class LettersView(uint node) : INodeView
+    private sealed class LettersView(uint node) : IMergedView
     {
         public string Name => Letters;
 
-        public IViewMerge? Merge { get; } = new MergedList(Letters, "name", isDescending: true);
-
-        public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
-            new(
+        public ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
+        {
+            var all = "abc".Select(letter => new { name = $"{letter}{node}" });
+            var (letters, next) = ViewPage.Of(query).Take(all, one => one.name, isDescending: true);
+            return new(
                 query["bad"] is null
-                    ? ViewResponse.Of(json => Write(json, query))
+                    ? ResponseOf(new { letters, next })
                     : ViewResponse.Error(ViewResponse.BadRequest, "'bad' is not understood.")
             );
+        }
 
-        private void Write(Utf8JsonWriter json, ViewQuery query)
+        public ViewResponse Merge(
+            IReadOnlyList<(NodeId Node, ViewResponse Report)> reports,
+            ViewQuery query,
+            uint[]? silent
+        )
         {
-            query.TryGetNumber("limit", 1, 10, 10, out var limit);
-            var rest = new[] { "c", "b", "a" }
-                .Select(letter => letter + node)
-                .Where(name =>
-                    query["after"] is not { } after || string.CompareOrdinal(name, after) < 0
-                )
-                .ToList();
-            json.WriteStartArray(Letters);
-            foreach (var name in rest.Take((int)limit))
-            {
-                json.WriteStartObject();
-                json.WriteString("name", name);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            if (rest.Count > limit)
-            {
-                json.WriteString("next", rest[(int)limit - 1]);
-            }
+            var all =
+                from one in reports
+                from name in Names(Parse(one.Report))
+                select new { node = one.Node.Value, name };
+            var hasMore = reports.Any(one => Parse(one.Report).TryGetProperty("next", out _));
+            var (letters, next) = ViewPage
+                .Of(query)
+                .Take(all, one => one.name, isDescending: true, hasMore);
+            return ResponseOf(
+                new
+                {
+                    letters,
+                    next,
+                    silent,
+                }
+            );
         }
     }
 }

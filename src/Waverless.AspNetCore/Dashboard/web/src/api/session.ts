@@ -1,11 +1,13 @@
 import { computed, signal } from '@preact/signals';
 import { get } from './client';
-import type { Role, Session } from './types';
+import type { Session } from './types';
 
 export const session = signal<Session | null>(null);
 
 /** Whether the node runs a different version than the one that this page belongs to. */
 export const isOutdated = signal(false);
+
+export type Role = Session['role'];
 
 const ranks: Record<Role, number> = { view: 0, operate: 1, deploy: 2 };
 

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { get } from '../api/client';
-import type { App, FunctionInfo } from '../api/types';
+import type { AppList, FunctionList } from '../api/types';
 import { functionHref, go, href } from '../router';
 import { turnTheme } from '../ui/colors';
 import { Dialog } from '../ui/dialog';
@@ -41,8 +41,8 @@ const fixed: Item[] = [
 async function search(text: string, signal: AbortSignal): Promise<Item[]> {
   const filters = { text, limit: foundMax };
   const [apps, functions] = await Promise.all([
-    get<{ apps: App[] }>('apps', filters, signal),
-    get<{ functions: FunctionInfo[] }>('functions', filters, signal),
+    get<AppList>('apps', filters, signal),
+    get<FunctionList>('functions', filters, signal),
   ]);
   return [
     ...apps.apps.map(({ app }) => ({

@@ -1,7 +1,6 @@
 import { signal } from '@preact/signals';
 import { forgetKey } from '../api/client';
-import { readSession, session } from '../api/session';
-import type { Role } from '../api/types';
+import { readSession, session, type Role } from '../api/session';
 import { Dialog } from '../ui/dialog';
 import { say } from '../ui/notices';
 import { KeyForm } from './signin';

@@ -1,6 +1,6 @@
 import { useEffect, useId, useState } from 'preact/hooks';
 import { get } from '../api/client';
-import type { App, FunctionInfo } from '../api/types';
+import type { AppList, FunctionList } from '../api/types';
 
 const offeredMax = 12;
 const typingPauseMs = 120;
@@ -8,7 +8,7 @@ const typingPauseMs = 120;
 type Find = (text: string, signal: AbortSignal) => Promise<string[]>;
 
 const findApps: Find = async (text, signal) => {
-  const page = await get<{ apps: App[] }>('apps', { text, limit: offeredMax }, signal);
+  const page = await get<AppList>('apps', { text, limit: offeredMax }, signal);
   return page.apps.map(({ app }) => app);
 };
 
@@ -16,7 +16,7 @@ const findFunctions =
   (app: string): Find =>
   async (text, signal) => {
     const filters = { app, text, limit: offeredMax };
-    const page = await get<{ functions: FunctionInfo[] }>('functions', filters, signal);
+    const page = await get<FunctionList>('functions', filters, signal);
     return page.functions.map((found) => found.function);
   };
 

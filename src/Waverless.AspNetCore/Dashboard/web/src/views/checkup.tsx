@@ -1,5 +1,5 @@
 import { get } from '../api/client';
-import type { Check } from '../api/types';
+import type { Check, CheckList } from '../api/types';
 import { several } from '../format';
 import { useLoad } from '../load';
 import { Badge, Button, Failure, Loading, Panel, type Tone } from '../ui/basics';
@@ -52,7 +52,7 @@ const columns: Column<Finding>[] = [
  */
 export function CheckUp({ node }: { node: string | undefined }) {
   const { data, error, loading, reload } = useLoad(
-    (signal) => get<{ checks: Check[] }>('doctor', { node }, signal),
+    (signal) => get<CheckList>('doctor', { node }, signal),
     [node],
   );
   const checks = data?.checks ?? [];

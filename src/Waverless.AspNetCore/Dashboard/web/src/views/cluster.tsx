@@ -1,7 +1,7 @@
 import { get, post } from '../api/client';
 import { overview } from '../api/live';
 import { can, clustered } from '../api/session';
-import type { Member, NodeInfo, Overview } from '../api/types';
+import type { ClusterMember, Members, NodeInfo, Overview } from '../api/types';
 import { bytes, count, none } from '../format';
 import { useLoad } from '../load';
 import { route } from '../router';
@@ -20,9 +20,7 @@ export default function ClusterView() {
   const first = useLoad((signal) => get<Overview>('overview', {}, signal), []);
   const members = useLoad(
     async (signal) =>
-      clustered.value
-        ? (await get<{ members: Member[] }>('cluster/members', {}, signal)).members
-        : [],
+      clustered.value ? (await get<Members>('cluster/members', {}, signal)).members : [],
     [],
     3,
   );
@@ -66,7 +64,7 @@ export default function ClusterView() {
   );
 }
 
-function About({ node, member }: { node: NodeInfo; member: Member | undefined }) {
+function About({ node, member }: { node: NodeInfo; member: ClusterMember | undefined }) {
   return (
     <Facts
       items={[
@@ -88,7 +86,7 @@ function About({ node, member }: { node: NodeInfo; member: Member | undefined })
 
 /** Returns the columns with a node's state in the cluster and the button that removes the node. */
 function placeColumns(
-  memberOf: (node: NodeInfo) => Member | undefined,
+  memberOf: (node: NodeInfo) => ClusterMember | undefined,
   reload: () => void,
 ): Column<NodeInfo>[] {
   const columns: Column<NodeInfo>[] = [

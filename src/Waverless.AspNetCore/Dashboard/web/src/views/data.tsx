@@ -1,5 +1,5 @@
 import { get } from '../api/client';
-import type { KvApp } from '../api/types';
+import type { KvApp, KvAppList } from '../api/types';
 import { bytes, count } from '../format';
 import { usePages } from '../load';
 import { href, route } from '../router';
@@ -35,7 +35,7 @@ const appColumns: Column<KvApp>[] = [
 
 function Apps() {
   const pages = usePages(async (after, signal) => {
-    const page = await get<{ apps: KvApp[]; next?: string }>('kv', { after }, signal);
+    const page = await get<KvAppList>('kv', { after }, signal);
     return { items: page.apps, next: page.next };
   }, []);
   return (

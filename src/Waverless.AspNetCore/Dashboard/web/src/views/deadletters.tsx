@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { get, part, post, send } from '../api/client';
 import { can } from '../api/session';
-import type { DeadLetter } from '../api/types';
+import type { DeadLetter, DeadLetterDetail, DeadLetterList } from '../api/types';
 import { exact, none } from '../format';
 import { useLoad, usePages } from '../load';
 import { filter, functionFilter, functionHref, query } from '../router';
@@ -32,8 +32,8 @@ const errors: [string, string][] = [
  * Returns the reason without the function's name and the word "Failed", which the row already
  * shows.
  */
-const reasonOf = ({ reason = '', function: address }: DeadLetter): string =>
-  reason.replace(/^Failed: /, '').replace(`'${address}' threw `, '');
+const reasonOf = ({ reason, function: address }: DeadLetter): string =>
+  (reason ?? '').replace(/^Failed: /, '').replace(`'${address}' threw `, '');
 
 const columns: Column<DeadLetter>[] = [
   {
@@ -48,7 +48,7 @@ const columns: Column<DeadLetter>[] = [
   {
     head: 'Reason',
     cell: (letter) => (
-      <span title={letter.reason}>
+      <span title={letter.reason ?? undefined}>
         {letter.parked && <Badge tone="warning">parked</Badge>}{' '}
         {letter.error !== 'failed' && <Badge tone="error">{wordsOf(letter.error)}</Badge>}{' '}
         {reasonOf(letter)}
@@ -80,11 +80,7 @@ export default function DeadLettersView() {
   const id = query('id');
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<{ deadLetters: DeadLetter[]; next?: string }>(
-        'dead-letters',
-        { ...filters, after },
-        signal,
-      );
+      const page = await get<DeadLetterList>('dead-letters', { ...filters, after }, signal);
       return { items: page.deadLetters, next: page.next };
     },
     [JSON.stringify(filters), asked],
@@ -198,7 +194,7 @@ function Bulk({ filters, onDone }: { filters: Record<string, string>; onDone: ()
 
 function Letter({ id, onDone }: { id: string; onDone: () => void }) {
   const path = `dead-letters/${part(id)}`;
-  const { data, error } = useLoad((signal) => get<DeadLetter>(path, {}, signal), [id]);
+  const { data, error } = useLoad((signal) => get<DeadLetterDetail>(path, {}, signal), [id]);
   const replay = async () => {
     if (await attempt('The event runs again.', () => post(`${path}/replay`))) {
       onDone();

@@ -1,7 +1,7 @@
 import { get } from '../api/client';
 import { deployments } from '../api/live';
 import { can } from '../api/session';
-import type { FunctionInfo } from '../api/types';
+import type { FunctionInfo, FunctionList } from '../api/types';
 import { bytes, count, duration } from '../format';
 import { useLoad } from '../load';
 import { href } from '../router';
@@ -18,7 +18,7 @@ export function FunctionPage({ address }: { address: string }) {
   const { data, error, loading, reload } = useLoad(
     // The search text is the complete address, so the function is the first result even if many
     // other names contain its name.
-    (signal) => get<{ functions: FunctionInfo[] }>('functions', { app, text: address }, signal),
+    (signal) => get<FunctionList>('functions', { app, text: address }, signal),
     [address],
     5,
     deployments.value,

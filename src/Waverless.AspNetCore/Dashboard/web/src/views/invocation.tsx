@@ -1,6 +1,6 @@
 import { get, part } from '../api/client';
 import { can } from '../api/session';
-import type { Content as ApiContent, InvocationDetail } from '../api/types';
+import type { InvocationDetail, Payload } from '../api/types';
 import { clock, duration, exact, shortHash } from '../format';
 import { useLoad } from '../load';
 import { functionHref, href } from '../router';
@@ -71,7 +71,7 @@ export function InvocationPage({ id }: { id: string }) {
   );
 }
 
-function Kept(props: { title: string; content?: ApiContent; redacted?: boolean }) {
+function Kept(props: { title: string; content?: Payload; redacted?: boolean }) {
   const { content } = props;
   return (
     <Panel title={props.title}>

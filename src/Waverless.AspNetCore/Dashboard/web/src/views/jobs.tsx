@@ -1,6 +1,6 @@
 import { get, part, send } from '../api/client';
 import { can } from '../api/session';
-import type { Job } from '../api/types';
+import type { Job, JobDetail, JobList } from '../api/types';
 import { none } from '../format';
 import { useLoad, usePages } from '../load';
 import { filter, functionFilter, functionHref, query } from '../router';
@@ -81,7 +81,7 @@ export default function JobsView() {
   const id = query('id');
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<{ jobs: Job[]; next?: string }>('jobs', { ...filters, after }, signal);
+      const page = await get<JobList>('jobs', { ...filters, after }, signal);
       return { items: page.jobs, next: page.next };
     },
     [JSON.stringify(filters)],
@@ -134,7 +134,7 @@ export default function JobsView() {
 
 function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
   const path = `jobs/${part(id)}`;
-  const { data, error, reload } = useLoad((signal) => get<Job>(path, {}, signal), [id]);
+  const { data, error, reload } = useLoad((signal) => get<JobDetail>(path, {}, signal), [id]);
   const cancel = async () => {
     const sure = await ask({
       title: 'Cancel this job?',

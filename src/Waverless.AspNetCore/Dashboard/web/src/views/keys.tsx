@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { get, part, type Query } from '../api/client';
 import { follow } from '../api/events';
 import { can } from '../api/session';
-import type { KvEntry, KvSeen } from '../api/types';
+import type { KvEntry, KvEntryList, KvEvent } from '../api/types';
 import { bytes, clock, count } from '../format';
 import { usePages } from '../load';
 import { filter, query } from '../router';
@@ -30,7 +30,7 @@ export function Keys({ app }: { app: string }) {
     async (after, signal) => {
       const path = `kv/${part(app)}`;
       const filters = { prefix, partition, after, limit: 200 };
-      const page = await get<{ entries: KvEntry[]; next?: string }>(path, filters, signal);
+      const page = await get<KvEntryList>(path, filters, signal);
       return { items: page.entries, next: page.next };
     },
     [app, prefix, partition, changed],
@@ -129,7 +129,7 @@ const shownMax = 50;
 
 /** Shows changes to keys as they are committed, newest first. */
 function Changes({ app, prefix }: { app: string; prefix: string }) {
-  const [seen, setSeen] = useState<(KvSeen & { at: string })[]>([]);
+  const [seen, setSeen] = useState<(KvEvent & { at: string })[]>([]);
   useEffect(() => {
     const stop = new AbortController();
     void follow(
@@ -138,7 +138,7 @@ function Changes({ app, prefix }: { app: string; prefix: string }) {
       stop.signal,
       (event) => {
         const change = {
-          ...(JSON.parse(event.data) as KvSeen),
+          ...(JSON.parse(event.data) as KvEvent),
           at: new Date().toISOString(),
         };
         setSeen((old) => [change, ...old].slice(0, shownMax));

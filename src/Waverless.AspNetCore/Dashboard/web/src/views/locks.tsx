@@ -1,5 +1,5 @@
 import { get } from '../api/client';
-import type { Lock } from '../api/types';
+import type { Lock, LockList } from '../api/types';
 import { count, none } from '../format';
 import { useLoad } from '../load';
 import { Badge, Code, Failure, Panel, When } from '../ui/basics';
@@ -19,7 +19,7 @@ const lockColumns: Column<Lock>[] = [
 
 export function Locks({ app }: { app?: string }) {
   const { data, error, reload } = useLoad(
-    (signal) => get<{ locks: Lock[] }>('locks', { app }, signal),
+    (signal) => get<LockList>('locks', { app }, signal),
     [app],
     2,
   );

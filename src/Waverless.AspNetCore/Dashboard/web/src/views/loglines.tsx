@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, get } from '../api/client';
 import { follow } from '../api/events';
-import type { LogLine } from '../api/types';
+import type { LogLine, LogLineList } from '../api/types';
 import { clock, exact } from '../format';
 import { functionHref, href } from '../router';
 import { Empty, Failure, Panel } from '../ui/basics';
@@ -123,7 +123,7 @@ function useLog(filters: Record<string, string>, paused: boolean) {
     // The same applies after the page was hidden or the node was unavailable.
     const readLast = () => {
       isReading = true;
-      get<{ lines: LogLine[] }>('logs', { ...filters, limit: shownMax }, stop.signal).then(
+      get<LogLineList>('logs', { ...filters, limit: shownMax }, stop.signal).then(
         (page) => {
           known = new Set(page.lines.map(keyOf));
           isReading = false;

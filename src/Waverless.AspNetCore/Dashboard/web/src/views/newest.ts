@@ -1,11 +1,7 @@
 import { useRef } from 'preact/hooks';
 import { get } from '../api/client';
-import type { Invocation } from '../api/types';
+import type { Invocation, InvocationList } from '../api/types';
 import { useLoad, type Loaded } from '../load';
-
-interface Answer {
-  invocations: Invocation[];
-}
 
 /**
  * Maximum delay with which a node reports an ended invocation. Consecutive queries overlap by this
@@ -26,7 +22,11 @@ export function useNewest(app: string, limit: number, beats: number): Loaded<Inv
       const old = held.current.app === app ? held.current.entries : [];
       const last = old.reduce((latest, entry) => Math.max(latest, endOf(entry)), 0);
       const since = last > 0 ? new Date(last - lateMs).toISOString() : undefined;
-      const { invocations } = await get<Answer>('invocations', { app, limit, since }, signal);
+      const { invocations } = await get<InvocationList>(
+        'invocations',
+        { app, limit, since },
+        signal,
+      );
       const known = new Set(invocations.map(keyOf));
       // If the response reached the limit, invocations may be missing between it and the old
       // entries, so the old entries are discarded.

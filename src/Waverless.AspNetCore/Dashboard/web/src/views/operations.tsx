@@ -1,6 +1,6 @@
 import { get, post } from '../api/client';
 import { can } from '../api/session';
-import type { AuditEntry } from '../api/types';
+import type { AuditEntry, AuditList, Triggers } from '../api/types';
 import { exact } from '../format';
 import { useLoad, usePages } from '../load';
 import { Badge, Button, Empty, Failure, Panel } from '../ui/basics';
@@ -10,10 +10,7 @@ import { Table, type Column } from '../ui/table';
 
 /** Pauses and resumes the triggers of the cluster, for example during a repair. */
 export function TriggerSwitch() {
-  const { data, reload } = useLoad(
-    (signal) => get<{ paused: boolean }>('triggers', {}, signal),
-    [],
-  );
+  const { data, reload } = useLoad((signal) => get<Triggers>('triggers', {}, signal), []);
   if (data === null || !can('operate')) {
     return null;
   }
@@ -56,7 +53,7 @@ const columns: Column<AuditEntry>[] = [
 /** Lists the changes made through the management API, with their authors. */
 export function AuditPanel() {
   const pages = usePages(async (after, signal) => {
-    const page = await get<{ entries: AuditEntry[]; next?: string }>('audit', { after }, signal);
+    const page = await get<AuditList>('audit', { after }, signal);
     return { items: page.entries, next: page.next };
   }, []);
   return (

@@ -2,7 +2,6 @@ import { useState } from 'preact/hooks';
 import { part, post } from '../api/client';
 import type { InvocationDetail, Replay } from '../api/types';
 import { duration } from '../format';
-import { href } from '../router';
 import { Badge, Button, Code, Failure, Panel } from '../ui/basics';
 import { bytesOf, Content } from '../ui/content';
 import { Outcome } from '../ui/outcome';
@@ -71,7 +70,6 @@ function Result({ dry, replay }: { dry: boolean; replay: Replay }) {
         <Badge tone="accent">{dry ? 'dry run' : 'ran again'}</Badge>
         <Outcome outcome={replay.outcome} />
         <span>{duration(replay.durationMs)}</span>
-        {replay.trace && !dry && <a href={href(['traces', replay.trace])}>Trace</a>}
       </div>
       {replay.error && <p class="error-text">{replay.error}</p>}
       {replay.output && (

@@ -1,6 +1,6 @@
 import { get, part, post } from '../api/client';
 import { can } from '../api/session';
-import type { Timer } from '../api/types';
+import type { Timer, TimerList } from '../api/types';
 import { exact, none } from '../format';
 import { usePages } from '../load';
 import { filter, functionHref, href, query } from '../router';
@@ -96,11 +96,7 @@ export default function TimersView() {
   const { isPointed, handlers } = usePointed();
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<{ timers: Timer[]; next?: string }>(
-        'timers',
-        { app, kind, text, after },
-        signal,
-      );
+      const page = await get<TimerList>('timers', { app, kind, text, after }, signal);
       return { items: page.timers, next: page.next };
     },
     [app, kind, text],

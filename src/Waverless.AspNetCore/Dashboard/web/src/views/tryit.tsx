@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { part, post } from '../api/client';
-import type { Answer, FunctionInfo } from '../api/types';
+import type { FunctionInfo, InvokeResult } from '../api/types';
 import { duration } from '../format';
 import { href } from '../router';
 import { Button, Failure, Panel } from '../ui/basics';
@@ -18,7 +18,7 @@ const types: [string, string][] = [
 export function TryIt({ of }: { of: FunctionInfo }) {
   const [payload, setPayload] = useState('');
   const [type, setType] = useState(types[0]![0]);
-  const [answer, setAnswer] = useState<Answer | null>(null);
+  const [answer, setAnswer] = useState<InvokeResult | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const [busy, setBusy] = useState(false);
   const [app = '', name = ''] = of.function.split('/');
@@ -27,7 +27,7 @@ export function TryIt({ of }: { of: FunctionInfo }) {
     setError(null);
     try {
       setAnswer(
-        await post<Answer>(`functions/${part(app)}/${part(name)}/invoke`, {}, payload, type),
+        await post<InvokeResult>(`functions/${part(app)}/${part(name)}/invoke`, {}, payload, type),
       );
     } catch (failure) {
       setError(failure as Error);

@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import { get, part, post, send, type Call, type Query } from '../api/client';
 import { can } from '../api/session';
-import type { KvChange } from '../api/types';
+import type { KvChange, KvChangeList } from '../api/types';
 import { bytes, count } from '../format';
 import { isCode, useLoad } from '../load';
 import { functionHref, href } from '../router';
@@ -210,11 +210,7 @@ function History(
   const { app, name, which, partition } = props;
   const { data, error } = useLoad(
     (signal) =>
-      get<{ changes: KvChange[]; oldest?: number }>(
-        `kv/${part(app)}/history`,
-        { ...which, partition, limit: 50 },
-        signal,
-      ),
+      get<KvChangeList>(`kv/${part(app)}/history`, { ...which, partition, limit: 50 }, signal),
     [app, name, partition],
     0,
     props.version,

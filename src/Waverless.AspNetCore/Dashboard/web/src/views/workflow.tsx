@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { get, part, post } from '../api/client';
 import { can } from '../api/session';
-import type { Workflow, WorkflowStep } from '../api/types';
+import type { Workflow, WorkflowChangeResult, WorkflowDetail, WorkflowStep } from '../api/types';
 import { useLoad } from '../load';
 import { filter, functionHref } from '../router';
 import { Needs } from '../shell/rights';
@@ -36,14 +36,14 @@ const mask = '"***"';
 export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onDone: () => void }) {
   const path = `workflows/${of.split('/').map(part).join('/')}/${part(id)}`;
   const { data, error, reload } = useLoad(
-    (signal) => get<Workflow>(path, {}, signal),
+    (signal) => get<WorkflowDetail>(path, {}, signal),
     [path],
     beatsPerReading,
   );
   const [picked, setPicked] = useState<number | null>(null);
   const change = async (done: string, action: string, query = {}, body?: string) => {
     const send = async () => {
-      if (!(await post<{ accepted: boolean }>(`${path}/${action}`, query, body)).accepted) {
+      if (!(await post<WorkflowChangeResult>(`${path}/${action}`, query, body)).accepted) {
         throw new Error('Nothing has changed, because the workflow had already ended.');
       }
     };

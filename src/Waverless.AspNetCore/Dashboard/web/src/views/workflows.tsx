@@ -1,5 +1,5 @@
 import { get } from '../api/client';
-import type { Workflow } from '../api/types';
+import type { Workflow, WorkflowList } from '../api/types';
 import { none } from '../format';
 import { usePages } from '../load';
 import { filter, functionFilter, query } from '../router';
@@ -47,11 +47,7 @@ export default function WorkflowsView() {
   const [id, of] = [query('id'), query('of')];
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<{ workflows: Workflow[]; next?: string }>(
-        'workflows',
-        { ...filters, after },
-        signal,
-      );
+      const page = await get<WorkflowList>('workflows', { ...filters, after }, signal);
       return { items: page.workflows, next: page.next };
     },
     [JSON.stringify(filters)],

@@ -1,0 +1,78 @@
+using System.ComponentModel.DataAnnotations;
+using System.Text.Json.Serialization;
+
+namespace Waverless.Hosting.Api;
+
+internal sealed record DeadLetterList(DeadLetterInfo[] DeadLetters, string? Next)
+    : MergedResponse,
+        IPage;
+
+[WrittenFirst]
+internal abstract record DeadLetterFields
+{
+    public string Id { get; init; } = "";
+    public string Function { get; init; } = "";
+    public string Event { get; init; } = "";
+    public string Kind { get; init; } = "";
+    public string? Key { get; init; }
+    public byte[]? KeyBase64 { get; init; }
+
+    /// <summary>Whether the event delays later events for the same key.</summary>
+    public bool Parked { get; init; }
+    public int Attempts { get; init; }
+    public DateTimeOffset CreatedAt { get; init; }
+    public DateTimeOffset FailedAt { get; init; }
+    public string Error { get; init; } = "";
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
+    public string? Reason { get; init; }
+}
+
+/// <summary>An event that has failed permanently.</summary>
+internal sealed record DeadLetterInfo(
+    [property: JsonPropertyOrder(int.MinValue)]
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        uint Node
+) : DeadLetterFields;
+
+/// <summary>A dead letter with its payload and errors.</summary>
+internal sealed record DeadLetterDetail(
+    string? Payload,
+    byte[]? PayloadBase64,
+    AttemptInfo[] Errors,
+    string? StackTrace
+) : DeadLetterFields;
+
+internal sealed record AttemptInfo(int Attempt, DateTimeOffset At, string Error, string Reason);
+
+internal sealed record ReplayedCount(int Replayed) : MergedResponse;
+
+internal sealed record DroppedCount(int Dropped) : MergedResponse;
+
+internal sealed record CountReport(int Count);
+
+internal sealed record TimerList(TimerInfo[] Timers, string? Next) : MergedResponse, IPage;
+
+/// <summary>The next occurrence of a timer, or a delayed message.</summary>
+/// <param name="Last">The latest invocation of the timer in the history.</param>
+internal sealed record TimerInfo(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] uint Node,
+    string Id,
+    string App,
+    int Partition,
+    string Function,
+    string? Name,
+    string? Schedule,
+    Timestamp Next,
+    [property: AllowedValues("manifest", "code", "message", "workflow")] string Kind,
+    FiringInfo? Last
+);
+
+internal sealed record FiringInfo(string Invocation, Timestamp Started, string Outcome);
+
+/// <param name="Paused">Whether the triggers are paused on any node.</param>
+internal sealed record TriggersInfo(bool Paused, NodeTriggersInfo[] Nodes) : MergedResponse;
+
+internal sealed record NodeTriggersInfo(uint Node, bool Paused);
+
+internal sealed record TriggersReport(bool Paused);

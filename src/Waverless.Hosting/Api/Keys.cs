@@ -1,0 +1,73 @@
+using System.ComponentModel.DataAnnotations;
+using System.Text.Json.Serialization;
+
+namespace Waverless.Hosting.Api;
+
+internal sealed record KvAppList(KvAppInfo[] Apps, string? Next) : MergedResponse, IPage;
+
+internal sealed record KvAppInfo(string App, int Partitions, long Keys, long Bytes);
+
+internal sealed record KvEntryList(KvEntryInfo[] Entries, string? Next) : IPage;
+
+/// <summary>A key with a description of its value.</summary>
+/// <param name="Preview">Beginning of the value. Absent if the value is not text.</param>
+internal sealed record KvEntryInfo(
+    string? Key,
+    byte[]? KeyBase64,
+    int Partition,
+    long Bytes,
+    ulong Revision,
+    Timestamp? Expires,
+    string? Preview,
+    bool? Blob,
+    string? ContentType,
+    string? FileName
+);
+
+/// <summary>Event of the stream <c>kv/{app}/watch</c>: a key has changed.</summary>
+internal sealed record KvEvent(
+    string Op,
+    string? Key,
+    byte[]? KeyBase64,
+    int Partition,
+    ulong Revision,
+    long? Bytes,
+    string? Preview
+);
+
+/// <param name="Oldest">First revision from which the change log is complete.</param>
+internal sealed record KvChangeList(KvChangeInfo[] Changes, ulong Oldest, string? Next) : IPage;
+
+/// <summary>A past change of a key.</summary>
+/// <param name="By">Absent if host code made the change, or if the invocation is unknown.</param>
+/// <param name="SetOff">Functions that the change has triggered.</param>
+internal sealed record KvChangeInfo(
+    ulong Revision,
+    DateTimeOffset Time,
+    [property: AllowedValues("set", "delete", "expire")] string Op,
+    long? Bytes,
+    WriterInfo? By,
+    string[] SetOff
+);
+
+internal sealed record WriterInfo(string Function, string Invocation);
+
+internal sealed record PastValueReport(string State, ulong Revision, ulong Seen, byte[]? Value);
+
+/// <summary>The revision of a successful commit.</summary>
+internal sealed record WriteResult(ulong Revision);
+
+internal sealed record LockList(LockInfo[] Locks, string? Next) : MergedResponse, IPage;
+
+internal sealed record LockInfo(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] uint Node,
+    string Id,
+    string App,
+    int Partition,
+    string? Key,
+    string? KeyBase64,
+    [property: AllowedValues("read", "write")] string Mode,
+    int Holders,
+    int Waiting,
+    Timestamp? Expires
+);

@@ -1,0 +1,55 @@
+using System.ComponentModel.DataAnnotations;
+
+namespace Waverless.Hosting.Api;
+
+internal sealed record WorkflowList(WorkflowInfo[] Workflows, string? Next) : IPage;
+
+[WrittenFirst]
+internal abstract record WorkflowFields
+{
+    public string Id { get; init; } = "";
+    public string Function { get; init; } = "";
+
+    [AllowedValues("running", "needsAttention", "succeeded", "failed", "cancelled", "terminated")]
+    public string State { get; init; } = "";
+    public string[]? WaitsFor { get; init; }
+    public long Steps { get; init; }
+    public long Continuations { get; init; }
+    public DateTimeOffset CreatedAt { get; init; }
+    public DateTimeOffset ChangedAt { get; init; }
+    public DateTimeOffset? EndedAt { get; init; }
+    public string? Error { get; init; }
+}
+
+/// <summary>The status of a workflow.</summary>
+internal sealed record WorkflowInfo : WorkflowFields;
+
+/// <summary>A workflow with its history and result.</summary>
+internal sealed record WorkflowDetail(
+    string? StackTrace,
+    WorkflowStepInfo[] History,
+    UserData? Result,
+    byte[]? ResultBase64
+) : WorkflowFields;
+
+internal sealed record WorkflowStepInfo(
+    long Step,
+    string Kind,
+    string Name,
+    DateTimeOffset StartedAt,
+    DateTimeOffset? EndedAt,
+    DateTimeOffset? DueAt,
+    string? Child,
+    int? FailedAttempts,
+    string? Error,
+    string? StackTrace,
+    UserData? Input,
+    byte[]? InputBase64,
+    UserData? Result,
+    byte[]? ResultBase64
+);
+
+internal sealed record WorkflowStartResult(string Id);
+
+/// <param name="Accepted">False if the workflow had already ended.</param>
+internal sealed record WorkflowChangeResult(bool Accepted);

@@ -1,0 +1,50 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Waverless.Cluster.Views;
+using Waverless.Hosting.Audit;
+using Waverless.Hosting.Checks;
+using Waverless.Hosting.Logs;
+using Waverless.Maintenance;
+using Waverless.Nodes;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Creates the views on first use, so that a starting host does not load their types.</summary>
+internal static class AllViews
+{
+    public static IEnumerable<INodeView> Create(IServiceProvider services)
+    {
+        T Get<T>()
+            where T : notnull => services.GetRequiredService<T>();
+
+        var (node, time, workflows) = (Get<Node>(), Get<TimeProvider>(), Get<WorkflowProblems>());
+        var stopping = Get<IHostApplicationLifetime>().ApplicationStopping;
+        return
+        [
+            new NodesView(node, Get<NodeDetails>()),
+            new OverviewView(node, Get<NodeDetails>(), Get<NodeAlerts>(), workflows, time),
+            new SeriesView(node, time),
+            new LiveGraphView(node, time),
+            new DoctorView(Get<MachineChecks>(), Get<NodeChecks>(), workflows, time),
+            new AppsView(node, Get<AppVersions>()),
+            new AppView(node, Get<AppVersions>()),
+            new FunctionsView(node),
+            new KeysView(node, Get<IStoreMaintenance>()),
+            new KeyChangesView(node.KeyHistory),
+            new PastValueView(node.KeyHistory),
+            new LocksView(node),
+            new TimersView(node),
+            new TriggersView(node),
+            new TriggerChange(node, time),
+            new CountsView(workflows.Counter),
+            new CountsView(new StateCounter(StatusKind.Jobs, node, time, stopping)),
+            .. DeadLetterView.Names.Select(name => new DeadLetterView(node, name)),
+            new HistoryView(node.History),
+            new HistoryEntryView(node.History),
+            new HistoryRecordView(node.History),
+            new TraceView(node.History),
+            new LogsView(node, Get<LogRing>()),
+            new AuditView(Get<AuditLog>()),
+        ];
+    }
+}

@@ -1,0 +1,36 @@
+using Waverless.Cluster.Views;
+using Waverless.History;
+using Waverless.Hosting.Api;
+using Waverless.Kv;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>
+/// A view of a single history entry, including its input, output and log lines.
+/// </summary>
+internal sealed class HistoryEntryView(InvocationHistory? history)
+    : MergedView<InvocationDetail, InvocationDetail>("invocations/detail")
+{
+    protected override async ValueTask<ViewResult<InvocationDetail>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
+    {
+        var entry =
+            history is not null && HistoryId.TryParse(query["id"], out var id)
+                ? await history.FindAsync(id)
+                : null;
+        return entry is null ? NotFound(query) : HistoryDescriptions.DetailOf(entry);
+    }
+
+    // Only one node stores the entry.
+    protected override InvocationDetail Merge(Reports<InvocationDetail> reports, ViewQuery query) =>
+        reports[0];
+
+    public static ViewResponse NotFound(ViewQuery query) =>
+        ViewResponse.Error(
+            ViewResponse.NotFound,
+            $"The history does not contain the invocation '{query["id"]}'; it may have been "
+                + "deleted. Use an id from the list of invocations."
+        );
+}

@@ -1,0 +1,38 @@
+using Waverless.Cluster.Views;
+using Waverless.History;
+using Waverless.Hosting.Api;
+using Waverless.Kv;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>
+/// An internal view that returns the encoded history record of an invocation. Other nodes use this
+/// view to replay the invocation.
+/// </summary>
+internal sealed class HistoryRecordView(InvocationHistory? history)
+    : MergedView<HistoryRecordReport, HistoryRecordReport>(ViewName)
+{
+    public const string ViewName = "invocations/record";
+
+    public override bool IsPublic => false;
+
+    protected override async ValueTask<ViewResult<HistoryRecordReport>> ReportAsync(
+        ViewQuery query,
+        CancellationToken ct
+    )
+    {
+        var entry =
+            history is not null && HistoryId.TryParse(query["id"], out var id)
+                ? await history.FindAsync(id)
+                : null;
+        return entry is null
+            ? HistoryEntryView.NotFound(query)
+            : new HistoryRecordReport(HistoryCodec.Encode(entry));
+    }
+
+    // Only one node stores the entry.
+    protected override HistoryRecordReport Merge(
+        Reports<HistoryRecordReport> reports,
+        ViewQuery query
+    ) => reports[0];
+}

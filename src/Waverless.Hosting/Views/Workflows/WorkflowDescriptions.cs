@@ -1,0 +1,59 @@
+using System.Text.Json;
+using Waverless.Hosting.Api;
+using Waverless.Workflows;
+
+namespace Waverless.Hosting.Views;
+
+/// <summary>Converts workflows to the records of the management API.</summary>
+internal static class WorkflowDescriptions
+{
+    /// <summary>Returns the name of a state, such as <c>needsAttention</c>.</summary>
+    public static string NameOf(WorkflowState state) =>
+        JsonNamingPolicy.CamelCase.ConvertName(state.ToString());
+
+    public static WorkflowDetail DetailOf(Workflow workflow, IEnumerable<WorkflowStep> steps)
+    {
+        var body = workflow.Result?.Body ?? default;
+        var detail = new WorkflowDetail(
+            workflow.StackTrace,
+            [.. steps.Select(Describe)],
+            workflow.Result is null ? null : UserData.Of(body),
+            UserData.BinaryOf(body.Span)
+        );
+        return Describe(workflow, detail);
+    }
+
+    public static T Describe<T>(Workflow workflow, T response)
+        where T : WorkflowFields =>
+        response with
+        {
+            Id = workflow.Id,
+            Function = workflow.Function.ToString(),
+            State = NameOf(workflow.State),
+            WaitsFor = workflow.WaitsFor.Count > 0 ? [.. workflow.WaitsFor] : null,
+            Steps = workflow.Steps,
+            Continuations = workflow.Continuations,
+            CreatedAt = workflow.CreatedAt,
+            ChangedAt = workflow.ChangedAt,
+            EndedAt = workflow.EndedAt,
+            Error = workflow.Error,
+        };
+
+    private static WorkflowStepInfo Describe(WorkflowStep step) =>
+        new(
+            step.Number,
+            step.Kind,
+            step.Name,
+            step.StartedAt,
+            step.EndedAt,
+            step.DueAt,
+            step.Child,
+            step.FailedAttempts > 0 ? step.FailedAttempts : null,
+            step.Error,
+            step.StackTrace,
+            step.Input.IsEmpty ? null : UserData.Of(step.Input),
+            UserData.BinaryOf(step.Input.Span),
+            step.Result.IsEmpty ? null : UserData.Of(step.Result),
+            UserData.BinaryOf(step.Result.Span)
+        );
+}
